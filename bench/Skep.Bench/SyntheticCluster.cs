@@ -10,11 +10,14 @@ internal sealed class SyntheticCluster
 
     private readonly IdSource _ids = new(new byte[32]);
 
-    public SyntheticCluster()
+    public SyntheticCluster(bool packs = false)
     {
         State.Begin(Start);
-        Apply(new Mutation { PutCluster = new PutCluster { Cluster = new Wire.Cluster { Id = NewId(), Spec = new Wire.ClusterSpec() } } });
+        var spec = new Wire.ClusterSpec { Annotations = packs ? new() { Labels = { [Wire.AutomationLabels.Packing] = "true" } } : null };
+        Apply(new Mutation { PutCluster = new PutCluster { Cluster = new Wire.Cluster { Id = NewId(), Spec = spec } } });
     }
+
+    public event Action<Change>? Changed;
 
     public ClusterState State { get; } = new();
 
@@ -25,7 +28,12 @@ internal sealed class SyntheticCluster
 
     public string NewId() => _ids.NextId();
 
-    public void Apply(Mutation mutation) => State.Apply(mutation, []);
+    public void Apply(Mutation mutation)
+    {
+        var changes = new List<Change>();
+        State.Apply(mutation, changes);
+        changes.ForEach(change => Changed?.Invoke(change));
+    }
 
     public void AddNodes(int count, Action<int, Wire.Node>? configure = null)
     {

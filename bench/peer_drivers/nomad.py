@@ -8,6 +8,7 @@ import os
 import socket
 import struct
 import uuid
+from pathlib import Path
 
 from .api import Api
 from .burst import Measurement, Shape, measure_placement, register_nodes
@@ -19,7 +20,7 @@ RPC_ADDRESS = ("127.0.0.1", 4647)
 RPC_PREAMBLE = b"\x01"
 EMPTY_ERROR_FIELD = b"\xa5Error\xa0"
 
-# Only clients fingerprint clouds, and telemetry is off without a sink. By default each core has a scheduler.
+# Only clients fingerprint clouds, and telemetry is off without a sink.
 CONFIG = """
 bind_addr            = "127.0.0.1"
 disable_update_check = true
@@ -42,8 +43,9 @@ server {
     no_freelist_sync = true         # Faster Raft writes, for a slower restart.
   }
   default_scheduler_config {
-    scheduler_algorithm = "spread"  # As in the C2M record: schedulers do not compete for the fullest nodes.
+    scheduler_algorithm = "%s"
   }
+  num_schedulers = %d
 }
 """
 
@@ -57,15 +59,20 @@ class Nomad:
 
     def run(self, shape: Shape) -> Measurement:
         with ControlPlane() as plane:
-            (plane.folder / "server.hcl").write_text(CONFIG)
-            plane.start(self._program, "agent", "-config=server.hcl", f"-data-dir={plane.folder}/data")
-            # Nodes and allocations need the signing key, which the leader creates after its election.
-            plane.wait_for("Nomad", lambda: json.loads(API.request("/.well-known/jwks.json"))["keys"])
+            # As in the C2M record: schedulers do not compete for the fullest nodes. One for each core is the default.
+            start_server(plane, self._program, algorithm="spread", schedulers=len(os.sched_getaffinity(0)))
             register_nodes(shape, register_node)
             return measure_placement(plane, shape, submit_job, count_placed, backlog=2 * (os.cpu_count() or 1))
 
 
-def register_node(name: str) -> None:
+def start_server(plane: ControlPlane, program: Path, algorithm: str, schedulers: int) -> None:
+    (plane.folder / "server.hcl").write_text(CONFIG % (algorithm, schedulers))
+    plane.start(program, "agent", "-config=server.hcl", f"-data-dir={plane.folder}/data")
+    # Nodes and allocations need the signing key, which the leader creates after its election.
+    plane.wait_for("Nomad", lambda: json.loads(API.request("/.well-known/jwks.json"))["keys"])
+
+
+def register_node(name: str, cpu: int = 100_000, memory: int = 1_000_000) -> None:
     node = {
         "ID": str(uuid.uuid4()),
         "SecretID": str(uuid.uuid4()),
@@ -77,8 +84,8 @@ def register_node(name: str) -> None:
         "Attributes": {"kernel.name": "linux", "nomad.version": VERSION, "driver.docker": "1"},
         "Drivers": {"docker": {"Detected": True, "Healthy": True}},
         "NodeResources": {
-            "Cpu": {"CpuShares": 100_000, "TotalCpuCores": 2, "ReservableCpuCores": [0, 1]},
-            "Memory": {"MemoryMB": 1_000_000},
+            "Cpu": {"CpuShares": cpu, "TotalCpuCores": 2, "ReservableCpuCores": [0, 1]},
+            "Memory": {"MemoryMB": memory},
             "Disk": {"DiskMB": 30_000_000},
             "Networks": [{"Mode": "host", "Device": "lo", "CIDR": "127.0.0.1/32", "IP": "127.0.0.1", "MBits": 1000}],
         },
@@ -87,8 +94,9 @@ def register_node(name: str) -> None:
     call("Node.UpdateStatus", {"NodeID": node["ID"], "Status": "ready", "AuthToken": node["SecretID"]})
 
 
-def submit_job(name: str, count: int) -> None:
-    task = {"Name": "web", "Driver": "docker", "Config": {"image": "box:1"}, "Resources": {"CPU": 1, "MemoryMB": 10}}
+def submit_job(name: str, count: int, cpu: int = 1, memory: int = 10) -> None:
+    resources = {"CPU": cpu, "MemoryMB": memory}
+    task = {"Name": "web", "Driver": "docker", "Config": {"image": "box:1"}, "Resources": resources}
     # MaxParallel 0 saves tracking a deployment. There is no spread block, which would score more nodes.
     group = {"Name": "web", "Count": count, "Update": {"MaxParallel": 0}, "Tasks": [task]}
     API.request("/v1/jobs", {"Job": {"ID": name, "Type": "service", "Datacenters": ["dc1"], "TaskGroups": [group]}})

@@ -29,4 +29,32 @@ public sealed class NodesByLoadTests
 
         Task SaysAsync(string words) => Eventually.SeeAsync(words, 240, () => Task.FromResult(watch.Said + create.Said), said => said.Contains(words, StringComparison.Ordinal));
     }
+
+    [Fact]
+    [Long(Part.Automation)]
+    public async Task An_underused_machine_is_emptied_and_destroyed()
+    {
+        await using var cloud = await SimulatedCloud.UpAsync(hosts: 0);
+        await File.WriteAllTextAsync(cloud.File, """
+            name: shop
+            managers: {driver: digitalocean, count: 1, availability: drain}
+            workers: {driver: digitalocean, count: 1, max: 2, idle: 30s, consolidate: true}
+
+            """);
+        (await cloud.Skep("apply --yes")).OrFail();
+        using var watch = cloud.Start(SkepTool.Program, "apply --watch --yes");
+        using var create = cloud.Start(Cluster.DockerCli, $"{Cluster.Create} --name web --replicas 2 --replicas-max-per-node 1 box:1");
+        await SeeAsync("status --json", "\"running\":2");
+        await SeeAsync("apply --watch --dry-run", "shop-worker2 stays: web.2 fits on no other node");
+
+        using var update = cloud.Start(Cluster.DockerCli, "service update -d --no-resolve-image --replicas-max-per-node 0 web");
+        await SeeAsync("apply --watch --dry-run", "shop-worker2 would be emptied and destroyed");
+        await SeeAsync("history --kind node", "its machine is destroyed, because the other nodes have room for its load");
+        await SeeAsync("history web", "moved from shop-worker2 to shop-worker1: shop-worker2 is underused");
+        await SeeAsync("status --json", "\"running\":2");
+        TestContext.Current.TestOutputHelper?.WriteLine(watch.Said);
+
+        Task SeeAsync(string command, string words) => Eventually.SeeAsync(words, 240,
+            async () => (await cloud.Skep(command)).Out + watch.Said, said => said.Contains(words, StringComparison.Ordinal));
+    }
 }

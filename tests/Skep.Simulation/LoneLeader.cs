@@ -33,7 +33,7 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
         var time = new MachineClock(_world.Loop, 1).ForProcess(() => true);
         var loads = new SimulatedLoads(_world, _random, time);
         _service = new(new(Self, Self), _store, this, ManagerRules.Create, () => [.. Enumerable.Range(0, 32).Select(_ => (byte)_random.Next(256))], time, NullLogger<ManagerService>.Instance,
-            errands: () => [new Rebalance(loads, time), new FollowLoad(loads, time)]);
+            errands: () => [new Rebalance(loads, time), new EmptyNodes(loads, time), new FollowLoad(loads, time)]);
         _service.Failed += fault => _world.Loop.Fail("managers do not stop by themselves", $"{fault}");
     }
 
@@ -72,6 +72,7 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
         }
         var client = new AutomationClient(_world);
         var teams = _world.Options.MovingAgents > 0 ? new NamespaceClient(_world) : null;
+        var placement = _world.Options.Seed % 3 == 2 ? new PlacementClient(_world) : null;
         while (true)
         {
             await _world.Loop.Delay(TimeSpan.FromSeconds(6) * _random.NextDouble());
@@ -80,6 +81,8 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
                 await CallAsync(new(request));
             if (teams is not null && _random.Next(60) == 0)
                 await CallAsync(new(teams.Next(Truth)));
+            if (placement is not null && _random.Next(30) == 0)
+                await CallAsync(new(placement.NextWithPacking(Truth)));
             if (_random.Next(100) == 0)
                 await BreakAsync();
         }

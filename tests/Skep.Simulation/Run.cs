@@ -51,6 +51,8 @@ internal sealed class Run(RunOptions options)
             _world.Loop.Start(new NamespaceClient(_world).RunAsync);
         if (options.HasAffinity)
             _world.Loop.Start(new AffinityClient(_world).RunAsync);
+        if (options.HasPriorities)
+            _world.Loop.Start(new PlacementClient(_world).RunAsync);
         if (options.HasVolumeRecords)
             _world.Loop.Start(new VolumeClient(_world).RunAsync);
         if (options.HasUsers)

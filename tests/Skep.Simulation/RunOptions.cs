@@ -24,6 +24,9 @@ internal sealed record RunOptions
     /// <summary>One seed in three has two services that must not share a node.</summary>
     public bool HasAffinity => Seams == Seams.None && Seed % 3 == 0;
 
+    /// <summary>In one seed of seven, a service of low priority fills the cluster.</summary>
+    public bool HasPriorities => Seams == Seams.None && Seed % 7 == 2;
+
     /// <summary>In one seed of five, ticks seem late, so that leaders may be silent for longer.</summary>
     public int TickLateness => Seams == Seams.None && Seed % 5 == 0 ? 2 + (Seed / 5 % 5) : 1;
 

@@ -23,6 +23,11 @@ internal sealed record SchedulingCase(int Nodes, int Tasks, bool Constrained, bo
         new(100_000, 1_000_000, false, false), new(5_000, 1_000_000, false, false),
     ];
 
+    /// <summary>Whether tasks reserve a little CPU and memory. Services get four different sizes.</summary>
+    public bool Reserves { get; init; }
+
+    public bool Packs { get; init; }
+
     public string Name => $"{Short(Nodes)}-nodes-{Short(Tasks)}-tasks{(Constrained ? "-constraints" : "")}{(OneOff ? "-one-off" : "")}";
 
     public Measurement Run(int rounds)
@@ -43,7 +48,7 @@ internal sealed record SchedulingCase(int Nodes, int Tasks, bool Constrained, bo
 
     private ClusterState Prepare()
     {
-        var cluster = new SyntheticCluster();
+        var cluster = new SyntheticCluster(Packs);
         string? network = null;
         if (Constrained)
         {
@@ -59,7 +64,11 @@ internal sealed record SchedulingCase(int Nodes, int Tasks, bool Constrained, bo
                 node.Description.Engine.Plugins.Add(new Wire.PluginDescription { Name = "network", Type = "Network" });
         });
         for (var i = 0; i < (OneOff ? Tasks : 1); i++)
-            cluster.AddPendingTasks(cluster.AddService($"service{i}"), OneOff ? 1 : Tasks, network);
+        {
+            var reserved = new Wire.Resources { NanoCpus = (1 + (i % 2)) * 3_000_000, MemoryBytes = (1 + (i / 2 % 2)) * (3L << 20) };
+            var service = cluster.AddService($"service{i}", spec => spec.Task.Resources = Reserves ? new() { Reservations = reserved } : null);
+            cluster.AddPendingTasks(service, OneOff ? 1 : Tasks, network);
+        }
         return cluster.State;
     }
 
@@ -67,7 +76,7 @@ internal sealed record SchedulingCase(int Nodes, int Tasks, bool Constrained, bo
     {
         var placed = state.Tasks.All.Count(t => t.State == Wire.TaskState.Assigned);
         var counts = state.Nodes.Values.Where(n => !Constrained || n.Description.Engine.Plugins.Count > 0).Select(n => state.Tasks.OnNode(n.Id).Count).ToList();
-        if (placed != Tasks || counts.Sum() != Tasks || counts.Max() - counts.Min() > 1)
+        if (placed != Tasks || counts.Sum() != Tasks || (!Packs && counts.Max() - counts.Min() > 1))
             throw new InvalidOperationException($"{Name}: {placed} of {Tasks} tasks placed, {counts.Min()} to {counts.Max()} on each node that may have them");
     }
 

@@ -13,7 +13,8 @@ internal static class SchedulingCommand
         var tasks = new Option<int?>("--tasks") { Description = "its tasks" };
         var rounds = new Option<int>("--rounds") { Description = "rounds of each case after one that warms up; the median counts", DefaultValueFactory = _ => 3 };
         var results = new Option<FileInfo?>("--results") { Description = "append a JSON line for each case, for bench/compare" };
-        var command = new Command("scheduling", "Scheduler alone: the cases of SwarmKit's benchmark on Skep's SchedulingRule and loop.") { names, nodes, tasks, rounds, results };
+        var packing = new Option<bool>("--packing") { Description = "give the tasks reservations, and compare packing with spreading" };
+        var command = new Command("scheduling", "Scheduler alone: the cases of SwarmKit's benchmark on Skep's SchedulingRule and loop.") { names, nodes, tasks, rounds, results, packing };
         command.SetAction(parsed =>
         {
             var wanted = parsed.GetValue(names)!;
@@ -29,6 +30,8 @@ internal static class SchedulingCommand
                 Console.Error.WriteLine($"no case is called {string.Join(" or ", wanted)}; there are: {string.Join(' ', SchedulingCase.All.Select(c => c.Name))}");
                 return 1;
             }
+            if (parsed.GetValue(packing))
+                return ComparePacking(chosen, parsed.GetValue(rounds));
             Console.WriteLine($"{"case",-40} {"seconds",8} {"CPU s",8} {"tasks/s",10} {"longest turn",13} {"log",9} {"SwarmKit",9} {"ratio",9}");
             foreach (var one in chosen)
             {
@@ -40,5 +43,19 @@ internal static class SchedulingCommand
             return 0;
         });
         return command;
+    }
+
+    /// <returns>1 if packing has less than half the rate in a case.</returns>
+    private static int ComparePacking(SchedulingCase[] cases, int rounds)
+    {
+        Console.WriteLine($"{"tasks/s",-46} {"spreading",10} {"packing",10} {"share",6}");
+        var least = 1.0;
+        foreach (var one in cases.Select(one => one with { Reserves = true }))
+        {
+            var (spreading, packing) = (one.Tasks / one.Run(rounds).Seconds, one.Tasks / (one with { Packs = true }).Run(rounds).Seconds);
+            Console.WriteLine(FormattableString.Invariant($"{one.Name,-46} {spreading,10:F0} {packing,10:F0} {packing / spreading,6:P0}"));
+            least = Math.Min(least, packing / spreading);
+        }
+        return least >= 0.5 ? 0 : 1;
     }
 }

@@ -12,7 +12,10 @@ public static class Decisions
         foreach (var decision in (service.Automation?.Decisions ?? []).Where(decision => decision.Number > known))
         {
             var entry = new HistoryEntry { At = SwarmTime.FromLog(decision.At), Kind = "service", Name = name, Service = name, What = decision.What, Why = decision.Why.Length > 0 ? decision.Why : null };
-            yield return decision.Slot == 0 ? entry : entry with { Kind = "task", Name = $"{name}.{decision.Slot}", Node = decision.From, To = decision.To };
+            if (decision.Other.Length > 0)
+                entry = entry with { Node = decision.From, Other = decision.Other, Why = $"{decision.Other} {decision.Why}" };
+            var to = decision.To.Length > 0 ? decision.To : null;
+            yield return decision.Slot == 0 ? entry : entry with { Kind = "task", Name = $"{name}.{decision.Slot}", Node = decision.From, To = to };
         }
     }
 

@@ -35,6 +35,9 @@ public sealed record HistoryEntry
     /// <summary>The reason or the details.</summary>
     public string? Why { get; init; }
 
+    /// <summary>For an eviction: the other service, with whose name <see cref="Why"/> begins.</summary>
+    public string? Other { get; init; }
+
     /// <summary>For the end of a scheduled run: the id of its task, which has its log.</summary>
     public string? Run { get; init; }
 
@@ -59,9 +62,16 @@ public sealed record HistoryEntry
     {
         "failed" or "given up" or "down" or "unreachable" => "critical",
         "waits" or "paused" or "paused while it was rolled back" or "is rolled back" or "was rolled back" or "disconnected" or "is incomplete" => "warning",
+        "was evicted" => "warning",
         "could not be moved" or "missed runs" or "skipped a run" or "cannot be scheduled" or "cannot follow its load" => "warning",
         _ => Why?.StartsWith("refused", StringComparison.Ordinal) == true ? "warning" : "",
     };
+
+    /// <summary>The entry for a reader who may know only the services of one namespace; "" for those outside all.</summary>
+    public HistoryEntry Within(string space) => Other is null ? this
+        : Wire.FullName.NamespaceOf(Other) == space
+            ? this with { Other = Wire.FullName.Short(Other), Why = Wire.FullName.Short(Other) + Why?[Other.Length..] }
+            : this with { Other = null, Why = $"another team's service{Why?[Other.Length..]}" };
 
     /// <summary>The entry as a sentence without its time.</summary>
     public string Describe()

@@ -14,7 +14,9 @@ internal static class ManagerErrands
     [
         new KeepMembership(replica, leadership.PassOnAsync, world.Time, world.Loggers.CreateLogger<KeepMembership>()),
         .. world.Faults is { } outlet ? [new ReportFaults(outlet, world.Time, world.Loggers.CreateLogger<ReportFaults>())] : (IErrand[])[],
-        .. world.Loads is { } loads ? [new Rebalance(loads, world.Time), new FollowLoad(loads, world.Time)] : (IErrand[])[],
+        .. world.Loads is { } loads
+            ? [new Rebalance(loads, world.Time), new EmptyNodes(loads, world.Time), new FollowLoad(loads, world.Time)]
+            : (IErrand[])[],
         .. world.Repositories is { } repositories ? [new FollowRepositories(repositories, world.Time)] : (IErrand[])[],
         .. world.Volumes is { } confirm ? [new ConfirmVolumes(confirm, world.Time)] : (IErrand[])[],
     ];

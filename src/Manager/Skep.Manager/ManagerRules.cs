@@ -14,7 +14,9 @@ public static class ManagerRules
     public static IReadOnlyList<IRule> Create() => After(formerLeader: () => 0);
 
     /// <param name="formerLeader">The Raft id of the manager that led before; 0 if there is none.</param>
-    public static IReadOnlyList<IRule> After(Func<ulong> formerLeader) =>
+    public static IReadOnlyList<IRule> After(Func<ulong> formerLeader) => With(new RestartSupervisor(), formerLeader);
+
+    private static IReadOnlyList<IRule> With(RestartSupervisor restarts, Func<ulong> formerLeader) =>
     [
         new MissingNodesRule(),
         new MissingNodesRule { IsForTrusted = false },
@@ -23,9 +25,9 @@ public static class ManagerRules
         new NodeMoveRule(),
         new GossipKeysRule(),
         new RootRotationRule(),
-        .. ServiceRules.Create(),
+        .. ServiceRules.With(restarts),
         new ConstraintEnforcementRule(),
         new AllocationRule(),
-        new SchedulingRule { FormerLeader = formerLeader },
+        new SchedulingRule(restarts) { FormerLeader = formerLeader },
     ];
 }

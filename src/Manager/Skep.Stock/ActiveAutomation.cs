@@ -41,6 +41,8 @@ public static class ActiveAutomation
             yield return new() { Kind = Entry.Autoscaling, Name = name, Detail = $"{policy.Least} to {policy.Most} replicas" };
         if (spec.Replicated is not null && Movability.IsAutomatic(state, service))
             yield return new() { Kind = Entry.Rebalancing, Name = name };
+        if (Leader.Priorities.ServicePriority.Of(spec.Annotations) is not 0 and var priority)
+            yield return new() { Kind = Entry.Priority, Name = name, Detail = FormattableString.Invariant($"{priority}") };
     }
 
     private static bool IsSwarmCronjob(ServiceSpec spec) =>

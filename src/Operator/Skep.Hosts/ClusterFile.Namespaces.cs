@@ -5,7 +5,7 @@ namespace Skep.Hosts;
 
 public static partial class ClusterFile
 {
-    private static readonly string[] NamespaceKeys = ["cpus", "memory", "tasks", "allow"];
+    private static readonly string[] NamespaceKeys = ["cpus", "memory", "tasks", "max-priority", "allow"];
 
     /// <summary>Reads the key "namespaces". Those that no host names share the common nodes.</summary>
     /// <param name="node">Null if the file has no such key.</param>
@@ -28,6 +28,7 @@ public static partial class ClusterFile
                 Name = space.Key,
                 OwnNodes = withNodes.Contains(space.Key),
                 Limits = new() { NanoCPUs = Limit("cpus", NamespaceLimits.NanoCpus), MemoryBytes = Limit("memory", NamespaceLimits.MemoryBytes), Tasks = Limit("tasks", NamespaceLimits.Tasks) },
+                MaxPriority = (int)Limit("max-priority", text => NamespaceLimits.MaxPriority(text)),
                 Allow = rules.TryGetValue("allow", out var allow) ? [.. (allow is YamlScalarNode { Value.Length: > 0 } ? [allow] : reader.List(allow)).Select(reader.Text)] : [],
             };
         })];

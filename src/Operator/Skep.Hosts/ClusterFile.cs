@@ -15,7 +15,7 @@ public static partial class ClusterFile
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
-        "wireguard", "firewall", "allow", "allow-untrusted", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
+        "packing", "wireguard", "firewall", "allow", "allow-untrusted", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
         "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
     private static readonly string[] HostKeys =
@@ -59,6 +59,7 @@ public static partial class ClusterFile
             ClusterId = Text("cluster"),
             HasStockManagers = Flag("stock") ?? false,
             Rebalances = Flag("rebalance"),
+            Packs = Flag("packing"),
             MostCost = root.GetValueOrDefault("max-cost") is { } cost ? reader.Cost(cost) : null,
             SkepVersion = Text("skep"),
             EngineVersion = Text("engine"),
@@ -75,9 +76,15 @@ public static partial class ClusterFile
         spec = WithNetwork(spec, root, Flag, reader);
         if (ValidateName(spec.Name) is { } error)
             throw reader.Wrong(root["name"], error);
-        if (spec is { Rebalances: true, HasStockManagers: true })
-            throw reader.Wrong(root["rebalance"], "Docker's built-in managers (stock: true) do not support rebalancing. "
-                + "Remove rebalance, or migrate to Skep's managers: skep cluster adopt");
+        void RefuseOnStock(bool? isUsed, string place, string key, string feature)
+        {
+            if (isUsed == true && spec.HasStockManagers)
+                throw reader.Wrong(root[place], $"Docker's built-in managers (stock: true) do not support {feature}. "
+                    + $"Remove {key}, or migrate to Skep's managers: skep cluster adopt");
+        }
+        RefuseOnStock(spec.Rebalances, "rebalance", "rebalance", "rebalancing");
+        RefuseOnStock(spec.Packs, "packing", "packing", "packing");
+        RefuseOnStock(spec.Groups.Any(group => group.Headroom is not null), "workers", "consolidate", "consolidation");
         var twice = spec.Hosts.GroupBy(host => host.Target).FirstOrDefault(group => group.Count() > 1);
         if (spec.Groups.FirstOrDefault(group => spec.Groups.Any(other => other != group && other.Name == group.Name)) is { } same)
             throw new CommandException(
@@ -307,6 +314,7 @@ public static partial class ClusterFile
         if (!Docker.GoDuration.TryParse(Take("idle") ?? "10m", out var idle, hasDays: true) || idle < 1_000_000_000)
             throw reader.Wrong(node, "idle must be a duration of at least 1s, such as 10m");
         decimal? cost = values.Remove("cost", out var stated) ? reader.Cost(stated) : null;
+        var headroom = HeadroomOf(node, values, hasMax: most > 0, reader);
         name = Take("name") ?? name;
         var settings = values.Aggregate(MachineTemplate.Empty, (template, pair) => template.With(pair.Key, reader.Text(pair.Value)));
         return new MachineGroup(role, name, driver, count, settings)
@@ -316,8 +324,27 @@ public static partial class ClusterFile
             HasHostAccess = hasHostAccess,
             Most = most,
             Idle = TimeSpan.FromTicks(idle / 100),
+            Headroom = headroom,
             Cost = cost,
         };
+    }
+
+    /// <summary>Takes the keys consolidate and headroom out of a group's values.</summary>
+    private static int? HeadroomOf(YamlNode group, Dictionary<string, YamlNode> values, bool hasMax, Reader reader)
+    {
+        var consolidates = reader.OneOf(values, "consolidate", "true", "false");
+        values.Remove("consolidate");
+        if (consolidates == "true" && !hasMax)
+            throw reader.Wrong(group, "consolidate empties only machines beyond count, so the group needs a max");
+        if (!values.Remove("headroom", out var given))
+            return consolidates == "true" ? MachineGroup.DefaultHeadroom : null;
+        if (reader.Text(given) is not [.. var digits, '%']
+            || !int.TryParse(digits.TrimEnd(), NumberStyles.None, CultureInfo.InvariantCulture, out var percent) || percent > 90)
+        {
+            throw reader.Wrong(given, "headroom must be a percentage from 0% to 90%, such as 20%");
+        }
+        return consolidates is null ? throw reader.Wrong(given, "headroom needs consolidate: true")
+            : consolidates == "true" ? percent : null;
     }
 
     private static IEnumerable<HostSpec> HostsOf(YamlNode node, Reader reader)

@@ -43,6 +43,9 @@ public sealed record ClusterSpec
     /// <summary>Whether the cluster rebalances itself; null leaves that as it is.</summary>
     public bool? Rebalances { get; init; }
 
+    /// <summary>Whether the scheduler fills nodes instead of spreading tasks; null leaves that as it is.</summary>
+    public bool? Packs { get; init; }
+
     /// <summary>No machine is made unasked if all groups together would then cost more an hour; null for no limit.</summary>
     public decimal? MostCost { get; init; }
 

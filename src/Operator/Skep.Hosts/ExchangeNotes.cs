@@ -33,6 +33,7 @@ public static class ExchangeNotes
         var what = automation.Kind switch
         {
             Automation.Schedule => "the schedule",
+            Automation.Priority => "the priority",
             Automation.GitOps => "GitOps",
             var kind => kind,
         };

@@ -8,6 +8,7 @@ namespace Skep.Hosts;
 public sealed record MachineGroup(HostRole Role, string Name, string Driver, int Count, MachineTemplate Settings)
 {
     public const int MostMachines = 20_000;
+    public const int DefaultHeadroom = 20;
 
     /// <summary>See <see cref="HostSpec.Availability"/>.</summary>
     public string? Availability { get; init; }
@@ -23,6 +24,9 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
 
     /// <summary>For so long a machine beyond the count may stand empty.</summary>
     public TimeSpan Idle { get; init; }
+
+    /// <summary>The percentage of the other nodes that must stay free when a machine is emptied; null if none is emptied.</summary>
+    public int? Headroom { get; init; }
 
     /// <summary>Of one machine for an hour; null: as the provider says.</summary>
     public decimal? Cost { get; init; }

@@ -12,11 +12,17 @@ public static class AutomationLabels
     /// <summary>Of a node: why its machine was made, or is destroyed.</summary>
     public const string Decision = "skep.decision";
 
+    /// <summary>Of the cluster: fills nodes instead of spreading tasks.</summary>
+    public const string Packing = "skep.packing";
+
+    public const string Priority = "skep.priority";
     public const string Schedule = "skep.schedule";
     public const string Scale = "skep.scale";
     public const string Cronjob = "swarm.cronjob";
 
     public static bool IsPaused(this Cluster? cluster) => (cluster?.Spec?.Annotations).Flag(Paused) == true;
+
+    public static bool IsPacking(this Cluster? cluster) => (cluster?.Spec?.Annotations).Flag(Packing) == true;
 
     public static bool HasSchedule(this Annotations? of) => of.HasOwnSchedule() || of.Flag($"{Cronjob}.enable") == true;
 

@@ -51,7 +51,8 @@ internal sealed class Convergence(World world)
                     return unfinished;
                 continue;
             }
-            if (Clients.VolumeClient.MayWait(state, service) || Clients.AffinityClient.MayWait(state, service))
+            if (Clients.VolumeClient.MayWait(state, service) || Clients.AffinityClient.MayWait(state, service)
+                || Clients.PlacementClient.MayWait(state, service))
                 continue;
             // Its tasks are not restarted.
             if (Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))

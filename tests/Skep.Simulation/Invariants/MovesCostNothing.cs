@@ -26,7 +26,10 @@ internal sealed class MovesCostNothing(FaultCount counts) : IStateInvariant
             _arrived.Remove(task.Key);
         foreach (var move in notes.Moves.Except(before.Moves).Where(move => move.NewTaskId.Length > 0))
         {
-            if (_isPaused || (_arrived.TryGetValue(move.TaskId, out var arrival) && state.Time - arrival.At < Rest))
+            var isEmptying = move.Why.EndsWith("is underused", StringComparison.Ordinal);
+            if (isEmptying)
+                counts.Add("move off an underused node");
+            if (_isPaused || (!isEmptying && _arrived.TryGetValue(move.TaskId, out var arrival) && state.Time - arrival.At < Rest))
                 return $"task {move.TaskId} moves {(_isPaused ? "in a pause" : "twice in an hour")}";
         }
         foreach (var move in before.Moves.Except(notes.Moves).Where(move => move.NewTaskId.Length > 0))

@@ -35,6 +35,14 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void The_leader_alone_packs_evicts_and_empties_for_hours()
+    {
+        var result = new LoneLeader(RunOptions.For(5)).Go();
+        Assert.Null(result.Failure);
+        Assert.Empty(((string[])["eviction", "move off an underused node"]).Except(result.Faults.Counts.Select(count => count.Key)));
+    }
+
+    [Fact]
     public void A_seed_replays_exactly()
     {
         var options = RunOptions.For(3) with { Rounds = 2 };

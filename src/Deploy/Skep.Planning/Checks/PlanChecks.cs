@@ -12,6 +12,7 @@ internal static class PlanChecks
     private static readonly (string Label, string Key)[] s_automation =
     [
         ("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance"),
+        ("skep.priority", "x-priority"),
         // The plan itself follows skep.affinity.data.
         .. new[] { "require", "prefer", "avoid", "forbid" }.Select(kind => ($"skep.affinity.{kind}", "x-affinity")),
     ];

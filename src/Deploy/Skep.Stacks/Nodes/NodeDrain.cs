@@ -123,7 +123,11 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             var wasInterrupted = !labels.TryAdd(SpareManagers.MaintenanceLabel, "true") && labels.ContainsKey(DockerLabels.Drained);
             wasInUse = spec.Availability != "drain" || (wasInterrupted && spec.Role != "manager");
             if (spec.Availability != "drain" && !wasInterrupted)
-                labels[DockerLabels.Drained] = spec.Availability is { Length: > 0 } former ? former : "active";
+            {
+                // The pause of a node that autoscaling empties is temporary too.
+                var former = labels.ContainsKey(DockerLabels.Emptying) ? null : spec.Availability;
+                labels[DockerLabels.Drained] = former is { Length: > 0 } ? former : "active";
+            }
         }, cancellation);
         try
         {

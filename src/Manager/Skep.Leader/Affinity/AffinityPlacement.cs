@@ -1,10 +1,11 @@
+using Skep.Leader.Packing;
 using Skep.Leader.Scheduling;
 
 namespace Skep.Leader.Affinity;
 
-/// <summary>Places the tasks of a group on the nodes with the lowest <see cref="AffinityCost"/>, and spreads them over those as usual.</summary>
+/// <summary>Places the tasks of a group on the nodes with the lowest <see cref="AffinityCost"/>, and spreads or packs them there.</summary>
 internal sealed class AffinityPlacement(
-    Turn turn, PendingGroup group, ServiceAffinity affinity, NodeFilters filters, IReadOnlyList<NodeLoad> nodes)
+    Turn turn, PendingGroup group, ServiceAffinity affinity, NodeFilters filters, IReadOnlyList<NodeLoad> nodes, FirstReplicas? replicas)
 {
     /// <summary>The number of nodes that were checked.</summary>
     public int Looked { get; private set; }
@@ -43,6 +44,6 @@ internal sealed class AffinityPlacement(
         if (ranked.FindAll(one => filters.Pass(one.Node)) is not { Count: > 0 } possible)
             return null;
         var best = possible.Min(one => one.Rank);
-        return new SpreadTree(spec, filters, [.. ranked.Where(one => one.Rank == best).Select(one => one.Node)], turn.Now);
+        return new SpreadTree(spec, filters, [.. ranked.Where(one => one.Rank == best).Select(one => one.Node)], turn.Now, replicas);
     }
 }

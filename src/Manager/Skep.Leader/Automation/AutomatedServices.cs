@@ -10,7 +10,7 @@ namespace Skep.Leader.Automation;
 /// <summary>What rebalancing, schedules and scaling mean for a service that somebody saves.</summary>
 public static class AutomatedServices
 {
-    private static readonly string[] s_labels = ["affinity", "backup", "rebalance", "scale", "schedule"];
+    private static readonly string[] s_labels = ["affinity", "backup", "priority", "rebalance", "scale", "schedule"];
 
     public static bool IsUpdating(this Service service) => service?.UpdateStatus?.State is UpdateState.Updating or UpdateState.RollbackStarted;
 
@@ -30,6 +30,7 @@ public static class AutomatedServices
         {
             RefuseMisspelled(service.Spec, state.Services.GetValueOrDefault(service.Id)?.Spec);
             Movability.Validate(service.Spec);
+            Priorities.ServicePriority.Validate(service.Spec);
             Docker.AffinityRule.Parse(service.Spec.Annotations.Labels, isGlobal: service.Spec is not { Global: null, GlobalJob: null });
             Schedule.OwnOf(service.Spec);
             ScalePolicy.Of(service.Spec);

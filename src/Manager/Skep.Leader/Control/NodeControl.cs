@@ -26,6 +26,9 @@ internal static class NodeControl
         // Docker's API does not carry the membership, so an accepted node stays accepted.
         if (present.Spec.Membership == Wire.NodeSpec.Types.Membership.Accepted)
             node.Spec.Membership = present.Spec.Membership;
+        // Otherwise a later pause by hand would empty the node.
+        if (node.Spec.Availability != Wire.NodeSpec.Types.Availability.Pause)
+            node.Spec.Annotations?.Labels.Remove(Docker.DockerLabels.Emptying);
         turn.Emit(new Mutation { PutNode = new PutNode { Node = node }, Saved = true });
         return new Wire.UpdateNodeResponse { Node = turn.State.Nodes[node.Id] };
     }

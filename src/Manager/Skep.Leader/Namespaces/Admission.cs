@@ -2,6 +2,7 @@ using System.Globalization;
 using Skep.Leader.Allocation;
 using Skep.Leader.Control;
 using Skep.Leader.Permissions;
+using Skep.Leader.Priorities;
 using Skep.State.Namespaces;
 
 namespace Skep.Leader.Namespaces;
@@ -30,6 +31,7 @@ public static class Admission
                 throw Refusals.NotFound("network", attachment.Target);
         }
         RequireAllowed(space, Claims.OfWrite(state, present, spec));
+        RequirePriority(space, present, spec);
         if (space.Spec is not { Tasks: 0, NanoCpus: 0, MemoryBytes: 0 } && !NamespaceUse.IsEdge(spec))
             RequireRoom(state, space, present, spec, used ?? NamespaceUse.Of(state, space.Id));
     }
@@ -67,6 +69,18 @@ public static class Admission
     {
         if (claims.Select(claim => RefusalOf(space, claim)).FirstOrDefault(refusal => refusal is not null) is { } first)
             throw new ControlException(ControlError.PermissionDenied, first);
+    }
+
+    /// <summary>A service from before the cap was lowered may keep its label. The scheduler applies the cap to it.</summary>
+    private static void RequirePriority(Wire.ClusterNamespace space, Wire.ServiceSpec? present, Wire.ServiceSpec spec)
+    {
+        var asked = ServicePriority.Of(spec.Annotations);
+        if (asked > Math.Max(space.Spec.MaxPriority, ServicePriority.Of(present?.Annotations)))
+        {
+            throw new ControlException(ControlError.PermissionDenied,
+                $"namespace {space.Id} allows priorities up to {space.Spec.MaxPriority}, and {spec.Annotations.Name} asks for {asked}. "
+                + $"An admin can change that: skep namespace update {space.Id} --max-priority {asked}");
+        }
     }
 
     private static void RequireRoom(

@@ -120,7 +120,9 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
         var updatable = updates.ConcernsSteadyTasks(service) ? all : Occupied(others);
         if (count > mode.Replicas)
         {
-            var ordered = RemovalOrder.KeepFirst([.. all]);
+            var ordered = Packing.PackingScore.AppliesTo(state, service.Spec.Task)
+                ? RemovalOrder.KeepPacked(state, service.Spec.Task, [.. all])
+                : RemovalOrder.KeepFirst([.. all]);
             vacant.AddRange(ordered.Skip((int)mode.Replicas).Select(slot => slot[0].SlotKey));
             updatable = ordered.Take((int)mode.Replicas);
         }

@@ -33,8 +33,9 @@ internal sealed class ScalePlan(ulong missing, IReadOnlyList<TaskRecord> spare)
         }
         while (_missing == 0 && !batch.IsExhausted(isSmall) && _remove.TryDequeue(out var planned))
         {
-            if (!IsReused(planned.Slot) && batch.State.Tasks.Find(planned.Id) is { } task)
-                batch.SetDesired(task, Wire.TaskState.Remove);
+            // The whole slot goes, because the task may have got a replacement since the plan was made.
+            if (!IsReused(planned.Slot))
+                batch.SetDesired([.. batch.State.Tasks.InSlot(serviceId, planned.SlotKey)], Wire.TaskState.Remove);
         }
         return IsDone;
     }

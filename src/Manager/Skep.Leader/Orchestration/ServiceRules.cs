@@ -10,9 +10,11 @@ namespace Skep.Leader.Orchestration;
 public static class ServiceRules
 {
     /// <summary>Creates the rules for one term.</summary>
-    public static IReadOnlyList<IRule> Create()
+    public static IReadOnlyList<IRule> Create() => With(new RestartSupervisor());
+
+    /// <param name="restarts">The scheduler needs it too, for the tasks that it evicts.</param>
+    public static IReadOnlyList<IRule> With(RestartSupervisor restarts)
     {
-        var restarts = new RestartSupervisor();
         var updates = new UpdateSupervisor(restarts);
         // Each feeds the next: what a service wants, how it gets there, what may start, what is left over.
         return

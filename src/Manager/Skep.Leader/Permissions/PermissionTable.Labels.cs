@@ -19,6 +19,7 @@ public static partial class PermissionTable
         (Impact.None, "skep.scale.", "min max cpu memory requests field target down-after warm-up"),
         (Impact.ManagerNetwork, "skep.scale.", "queue prometheus query"),
         (Impact.Reference, "skep.affinity.", "require prefer avoid forbid"),
+        (Impact.Reference, "skep.", "priority"),
 
         (Impact.Reference, "", "skep.backup"),
         (Impact.Reference, "skep.backup.", "schedule keep keep.* stop before after timeout exclude verify check"),
@@ -48,7 +49,7 @@ public static partial class PermissionTable
         (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.mesh network.encrypted addons.*"),
         (Impact.Cluster, "skep.", "namespace host machine decision drained maintenance exchange prune-images simulated"),
         (Impact.Cluster, "skep.", "files unprotected uninstalling host-access host-access.*"),
-        (Impact.Cluster, "skep.", "token untrusted pending claimed-hostname public-address join-tokens"),
+        (Impact.Cluster, "skep.", "token untrusted pending claimed-hostname public-address join-tokens packing emptying"),
     ];
 
     private static readonly FrozenDictionary<string, Impact> s_labels = s_labelRows

@@ -14,7 +14,11 @@ public static class Movability
 
     /// <summary>The cluster's label leaves out a single task that is updated stop-first: nobody has said that it may run twice for a moment.</summary>
     public static bool IsAutomatic(ClusterState state, Service service) => service.Spec.Annotations.Flag(AutomationLabels.Rebalance)
-        ?? ((state.Cluster?.Spec?.Annotations).Flag(AutomationLabels.Rebalance) == true && (service.Spec.Replicated?.Replicas > 1 || service.Spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst));
+        ?? ((state.Cluster?.Spec?.Annotations).Flag(AutomationLabels.Rebalance) == true && MayRunTwice(service));
+
+    /// <summary>Whether a second task may run beside one that moves, without the user's word for that move.</summary>
+    internal static bool MayRunTwice(Service service) => service.Spec.Annotations.Flag(AutomationLabels.Rebalance)
+        ?? (service.Spec.Replicated?.Replicas > 1 || service.Spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst);
 
     /// <summary>Why the tasks of a service stay where they are; null if they may move.</summary>
     public static string? Obstacle(ClusterState state, Service service)

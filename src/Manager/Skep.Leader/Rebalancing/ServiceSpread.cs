@@ -1,11 +1,14 @@
 using Skep.Leader.Affinity;
+using Skep.Leader.Packing;
 using Skep.Leader.Scheduling;
 
 namespace Skep.Leader.Rebalancing;
 
 /// <summary>How the tasks of one service are spread: over the branches of its placement preferences, and last over nodes.</summary>
-internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, ServiceAffinity? affinity)
+/// <param name="score">Null unless the service is packed. Then only its first replicas are spread over nodes.</param>
+internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, ServiceAffinity? affinity, PackingScore? score)
 {
+    private readonly FirstReplicas? _replicas = score is null ? null : new();
     private readonly string[] _descriptors = [.. service.Spec.Task.Placement?.Preferences.Select(preference => preference.Spread?.SpreadDescriptor ?? "") ?? []];
     private readonly Dictionary<WeighedNode, string[]> _branches = [];
     private readonly Dictionary<string, int> _inBranch = [];
@@ -22,6 +25,8 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, S
 
     public bool HasPreferences => _descriptors.Length > 0;
 
+    public bool IsPacked => score is not null;
+
     public IEnumerable<WeighedNode> Nodes => _onNode.Keys;
 
     /// <summary>How many nodes were checked in vain for its tasks.</summary>
@@ -29,10 +34,21 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, S
 
     public int On(WeighedNode node) => _onNode.GetValueOrDefault(node);
 
+    /// <summary>Whether a task on this node might be spread better.</summary>
+    /// <param name="sites">Those of the cluster.</param>
+    public bool IsCrowdedOn(WeighedNode node, HashSet<string> sites) => HasPreferences
+        || (_replicas is null ? On(node) > 1 : On(node) > 0 && _replicas.CrowdingBy(node.Room.Node) > _replicas.LeastCrowdingIn(sites));
+
+    /// <summary>The scheduler's order of the nodes within a branch, the best first.</summary>
+    public (int, double, int) RankOf(WeighedNode node) => score is null
+        ? (On(node), node.Load, node.Index)
+        : (_replicas!.CrowdingOn(node.Room.Node), score.Of(node.Room), node.Index);
+
     public string LeafOf(WeighedNode node) => BranchesOf(node).LastOrDefault("");
 
     /// <summary>Nodes of one group differ only by their load.</summary>
-    public (string, AffinityCost?, string) GroupOf(WeighedNode node) => (LeafOf(node), affinity?.CostOn(node.Room.Node),
+    public (string, string, AffinityCost?, string) GroupOf(WeighedNode node) => (
+        LeafOf(node), IsPacked ? FirstReplicas.SiteOf(node.Room.Node) : "", affinity?.CostOn(node.Room.Node),
         affinity is { DependsOnOwnTasks: true } ? string.Join(' ', affinity.Links.Select(link => TaskDomains.DomainOf(link.Rule, node.Room.Node))) : "");
 
     public int InLeafOf(WeighedNode node) => _inBranch.GetValueOrDefault(LeafOf(node));
@@ -40,16 +56,16 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, S
     public void Count(WeighedNode node, int sign)
     {
         _onNode[node] = On(node) + sign;
+        _replicas?.Count(node.Room.Node, sign);
         foreach (var branch in BranchesOf(node))
             _inBranch[branch] = _inBranch.GetValueOrDefault(branch) + sign;
     }
 
     /// <summary>Above 0 if a move spreads the service better, below 0 if worse.</summary>
-    public int Gain(WeighedNode from, WeighedNode to)
-    {
-        var (_, more, _, fewer) = Compare(from, to);
-        return more - fewer - 1;
-    }
+    public int Gain(WeighedNode from, WeighedNode to) =>
+        CompareBranches(from, to) is var (_, more, _, fewer) ? more - fewer - 1
+        : _replicas is null ? On(from) - On(to) - 1
+        : _replicas.CrowdingBy(from.Room.Node) - _replicas.CrowdingAfterMove(from.Room.Node, to.Room.Node);
 
     /// <summary>Whether its affinity is at least as well met after a move.</summary>
     public bool Allows(WeighedNode from, WeighedNode to)
@@ -64,12 +80,15 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, S
 
     public string Describe(WeighedNode from, WeighedNode to)
     {
-        var (source, more, target, fewer) = Compare(from, to);
+        var branches = CompareBranches(from, to);
+        if (branches is null && IsPacked)
+            return $"the first replicas of {service.Spec.Annotations.Name} belong on different nodes and in different sites";
+        var (source, more, target, fewer) = branches ?? (from.Name, On(from), to.Name, On(to));
         return $"{source} had {more} tasks of {service.Spec.Annotations.Name}, and {target} had {fewer}";
     }
 
-    /// <summary>The highest level on which a move makes a difference.</summary>
-    private (string From, int More, string To, int Fewer) Compare(WeighedNode from, WeighedNode to)
+    /// <summary>The highest level of preferences on which a move makes a difference; null if it makes none.</summary>
+    private (string From, int More, string To, int Fewer)? CompareBranches(WeighedNode from, WeighedNode to)
     {
         foreach (var (source, target) in BranchesOf(from).Zip(BranchesOf(to)))
         {
@@ -77,7 +96,7 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, S
             if (source != target && more - fewer != 1)
                 return (source, more, target, fewer);
         }
-        return (from.Name, On(from), to.Name, On(to));
+        return null;
     }
 
     private string[] BranchesOf(WeighedNode node)

@@ -38,6 +38,15 @@ internal sealed class WeighedNode(NodeLoad room, int index, IReadOnlyDictionary<
 
     public int Tasks { get; private set; }
 
+    /// <summary>Those of its tasks that packing places.</summary>
+    public int ReservingTasks { get; private set; }
+
+    public Amount Size => _size;
+
+    /// <summary>What its tasks weigh, or reserve if that is more. Only the reservations include those of jobs.</summary>
+    public Amount Weight => IsBusy ? _size
+        : _weight.AtLeast(new((room.Size.NanoCpus - room.FreeCpus) / 1e9, room.Size.MemoryBytes - room.FreeMemory));
+
     public List<TaskRecord> Movable { get; } = [];
 
     public double Load => ShareOf(_weight);
@@ -48,13 +57,19 @@ internal sealed class WeighedNode(NodeLoad room, int index, IReadOnlyDictionary<
     /// <summary>Whether its agent says that it has nothing to spare, whatever runs there.</summary>
     public bool IsBusy => ShareOf(used.GetValueOrDefault(room.Node.Id)) > Full;
 
-    public double LoadWith(TaskRecord task) => ShareOf(_weight.Plus(TakenBy(task).AtLeast(s_least)));
+    public Amount WeightOf(TaskRecord task) => TakenBy(task).AtLeast(s_least);
+
+    public double LoadWith(TaskRecord task) => ShareOf(_weight.Plus(WeightOf(task)));
+
+    /// <summary>Whether the task fits by what is measured too. The least weight does not count, since the scheduler ignores it.</summary>
+    public bool Bears(TaskRecord task) => ShareOf(_taken.Plus(TakenBy(task))) <= 1 + Rounding;
 
     public void Count(TaskRecord task, int sign)
     {
         Tasks += sign;
+        ReservingTasks += task.Slot > 0 && Packing.PackingScore.Reserves(task.Spec.Spec) ? sign : 0;
         _taken = _taken.Plus(TakenBy(task), sign);
-        _weight = _weight.Plus(TakenBy(task).AtLeast(s_least), sign);
+        _weight = _weight.Plus(WeightOf(task), sign);
         _unmeasured = _unmeasured.Plus(AmountOf(task.Spec.Spec.Resources?.Reservations).AtLeast(s_least), sign);
     }
 

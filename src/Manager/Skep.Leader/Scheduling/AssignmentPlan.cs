@@ -5,7 +5,8 @@ namespace Skep.Leader.Scheduling;
 /// costs more than finding its node.
 /// </summary>
 /// <remarks>The plan is used in every turn of a burst and keeps its memory. Otherwise each turn would leave enough garbage for a full collection.</remarks>
-internal sealed class AssignmentPlan
+/// <param name="onAdded">Gets each task's spec and node.</param>
+internal sealed class AssignmentPlan(Action<TaskSpecRecord, NodeLoad> onAdded)
 {
     private readonly List<string> _taskIds = [];
     private readonly List<uint> _nodes = []; // the node of each task, as an index in _nodeIds
@@ -18,6 +19,7 @@ internal sealed class AssignmentPlan
     /// <param name="node">The node that the task will get.</param>
     public void Add(string taskId, TaskRecord like, NodeLoad node)
     {
+        onAdded(like.Spec, node);
         if (like.Spec.Spec.Resources?.Reservations is { Generic.Count: > 0 } reserved)
         {
             var chosen = node.ChooseGeneric(reserved.Generic);

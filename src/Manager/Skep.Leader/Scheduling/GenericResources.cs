@@ -33,23 +33,25 @@ internal sealed class GenericResources
     }
 
     /// <summary>True if the node has enough free resources for a request. A request is always for a number of a kind.</summary>
-    public bool HasEnough(RepeatedField<Wire.GenericResource> node, Wire.GenericResource asked)
+    public bool HasEnough(RepeatedField<Wire.GenericResource> node, Wire.GenericResource asked) =>
+        asked.DiscreteResourceSpec is { } request && request.Value <= CountFree(node, request.Kind);
+
+    /// <returns>Null if the node has no resource of this kind.</returns>
+    public long? CountFree(RepeatedField<Wire.GenericResource> node, string kind)
     {
-        if (asked.DiscreteResourceSpec is not { } request)
-            return false;
         var free = 0L;
         var known = false;
         foreach (var resource in node)
         {
-            if (resource.DiscreteResourceSpec is { } counted && counted.Kind == request.Kind)
-                return request.Value <= counted.Value - _counts.GetValueOrDefault(request.Kind);
-            if (resource.NamedResourceSpec is { } named && named.Kind == request.Kind)
+            if (resource.DiscreteResourceSpec is { } counted && counted.Kind == kind)
+                return counted.Value - _counts.GetValueOrDefault(kind);
+            if (resource.NamedResourceSpec is { } named && named.Kind == kind)
             {
                 known = true;
                 free += _named.Contains((named.Kind, named.Value)) ? 0 : 1;
             }
         }
-        return known && request.Value <= free;
+        return known ? free : null;
     }
 
     /// <summary>True if the node has all of these, beside the resources that are already held.</summary>

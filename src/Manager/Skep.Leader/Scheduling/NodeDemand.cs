@@ -8,7 +8,7 @@ namespace Skep.Leader.Scheduling;
 /// <param name="Pin">The records of its volumes; null if there are none.</param>
 internal readonly record struct NodeDemand(
     string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume,
-    string? Owner, VolumePin? Pin, bool AllowsUntrusted)
+    string? Owner, VolumePin? Pin, bool AllowsUntrusted, int Priority)
 {
     public static NodeDemand Of(ClusterState state, TaskRecord task)
     {
@@ -24,7 +24,8 @@ internal readonly record struct NodeDemand(
             // The node itself has asked for an attachment. A service's present labels count, as a change of them makes no new tasks.
             task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations),
             VolumePin.Of(state, task),
-            UntrustedTasks.Allow(state, task));
+            UntrustedTasks.Allow(state, task),
+            Priorities.ServicePriority.Of(state, task));
     }
 
     private static string DriversOf(ClusterState state, IReadOnlyList<Attachment> attachments)

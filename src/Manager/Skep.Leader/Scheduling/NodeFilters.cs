@@ -27,8 +27,8 @@ internal sealed class NodeFilters
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");
-        if (spec.Resources?.Reservations is { } reserved && (reserved.NanoCpus != 0 || reserved.MemoryBytes != 0 || reserved.Generic.Count > 0))
-            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved), node =>
+        if (ReservationsOf(spec) is { } reserved)
+            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved) && node.HeldFor <= ofNode.Priority, node =>
                 new(ObstacleKind.Resources, $"lacks {node.ShortfallOf(reserved)}"));
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
@@ -54,6 +54,10 @@ internal sealed class NodeFilters
 
     /// <summary>Whether it matters what other tasks take of the nodes.</summary>
     public bool DependOnTasks => _filters.Exists(filter => filter.OfWhatIsTaken);
+
+    /// <returns>Null if the spec reserves nothing.</returns>
+    public static Wire.Resources? ReservationsOf(Wire.TaskSpec spec) =>
+        spec.Resources?.Reservations is { } reserved and not { NanoCpus: 0, MemoryBytes: 0, Generic.Count: 0 } ? reserved : null;
 
     public bool Pass(NodeLoad node) => IsSuitable(node) && HasRoom(node);
 

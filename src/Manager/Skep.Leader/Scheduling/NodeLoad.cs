@@ -19,6 +19,7 @@ internal sealed class NodeLoad(Wire.Node node)
     private const int BacklogStep = 64;
 
     private static readonly RepeatedField<Wire.GenericResource> NoResources = [];
+    private static readonly Wire.Resources NoSize = new();
 
     private readonly Dictionary<string, int> _tasksOfService = [];
     private readonly GenericResources _generic = new();
@@ -42,10 +43,29 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>The node's index in this turn's <see cref="AssignmentPlan"/>; null if it is not in it. A lookup for each task would take longer than placing it.</summary>
     public uint? NumberInPlan { get; set; }
 
+    /// <summary>Its last index among the nodes that <see cref="NodeOrders"/> has seen get a task.</summary>
+    public int LastFilled { get; set; }
+
+    /// <summary>The highest priority of the tasks that wait for room here. Lower ones may reserve nothing meanwhile.</summary>
+    public int HeldFor { get; set; } = int.MinValue;
+
+    /// <summary>The number of tasks that reserve CPU or memory, without those of global services.</summary>
+    public int ReservingTasks { get; private set; }
+
+    public Wire.Resources Size => Node.Description?.Resources ?? NoSize;
+
+    /// <summary>In billionths of a CPU.</summary>
+    public long FreeCpus => Size.NanoCpus - _nanoCpus;
+
+    public long FreeMemory => Size.MemoryBytes - _memoryBytes;
+
     public bool IsReady =>
         Node.Status?.State == Wire.NodeStatus.Types.State.Ready && Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active && Node.Move == Wire.Node.Types.Move.Settled;
 
     public int TasksOf(string serviceId) => _tasksOfService.GetValueOrDefault(serviceId);
+
+    /// <summary>The free amount of a generic resource.</summary>
+    public long FreeOf(string kind) => _generic.CountFree(Size.Generic, kind) ?? 0;
 
     public void Add(TaskRecord task) => Add(task, task.GenericResources);
 
@@ -145,6 +165,8 @@ internal sealed class NodeLoad(Wire.Node node)
         {
             _nanoCpus += sign * reserved.NanoCpus;
             _memoryBytes += sign * reserved.MemoryBytes;
+            if (task.Slot > 0 && Packing.PackingScore.Reserves(task.Spec.Spec))
+                ReservingTasks += sign;
         }
         foreach (var port in HostPorts(task.Endpoint))
         {

@@ -135,7 +135,8 @@ internal sealed class NodeLoads
     }
 
     // A task takes room from its assignment until it has ended, even while it is being stopped.
-    private static bool Holds(TaskRecord task) => task.NodeId.Length > 0 && task.State is >= Wire.TaskState.Assigned and <= Wire.TaskState.Running;
+    public static bool Holds(TaskRecord task) =>
+        task.NodeId.Length > 0 && task.State is >= Wire.TaskState.Assigned and <= Wire.TaskState.Running;
 
     // The scheduler did not choose the node of a global task, so the task's failures do not count against the node.
     private static bool IsFailure(TaskRecord task) =>

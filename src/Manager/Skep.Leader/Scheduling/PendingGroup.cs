@@ -30,7 +30,11 @@ internal sealed class PendingGroup(GroupKey key, TaskRecord sample)
     public Ranking? Ranking { get; set; }
 
     /// <summary>True if the tasks are so few that they go before others and are not worth a check of all nodes.</summary>
-    public bool IsSmall => _tasks.Count - (_left?.Count ?? 0) <= SmallServices.MaxTasks;
+    public bool IsSmall => Count <= SmallServices.MaxTasks;
+
+    public int Count => _tasks.Count - (_left?.Count ?? 0);
+
+    public int Priority { get; set; }
 
     /// <summary>The id of the task that has waited longest; null if none waits.</summary>
     public string? First

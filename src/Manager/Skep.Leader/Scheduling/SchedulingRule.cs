@@ -1,4 +1,7 @@
 using Skep.Leader.Affinity;
+using Skep.Leader.Orchestration;
+using Skep.Leader.Packing;
+using Skep.Leader.Priorities;
 
 namespace Skep.Leader.Scheduling;
 
@@ -8,9 +11,6 @@ namespace Skep.Leader.Scheduling;
 /// </summary>
 public sealed class SchedulingRule : IIndexingRule
 {
-    /// <summary>The number of different requirements for which the nodes are kept sorted. It limits memory.</summary>
-    private const int MaxOrders = 32;
-
     private static readonly TimeSpan RankingLife = TimeSpan.FromSeconds(1);
 
     /// <summary>Nodes that are checked in one turn: about 50 ms of work, whatever the number of services.</summary>
@@ -30,27 +30,36 @@ public sealed class SchedulingRule : IIndexingRule
 
     private readonly NodeLoads _nodes = new();
     private readonly Dictionary<GroupKey, PendingGroup> _groups = [];
-    private readonly Queue<PendingGroup> _queue = [];
-    private readonly Queue<PendingGroup> _small = []; // groups of few tasks, which go before the others
+    private readonly PendingQueue _queue = new();
     private readonly WorkSet<string> _preassigned = new();
     private readonly Dictionary<string, HashSet<string>> _refusedByNode = [];
     private readonly WorkSet<string> _changedNodes = new();
     private readonly WorkSet<string> _stopped = new();
-    private readonly AssignmentPlan _plan = new();
+    private readonly AssignmentPlan _plan;
     private readonly SharedFilters _filters = new();
-    private readonly Dictionary<NodeDemand, LeastLoadedNodes> _leastLoaded = [];
+    private readonly NodeOrders _orders;
+    private readonly Preemption _preemption;
     private readonly HashSet<PendingGroup> _toldTooLittle = []; // groups that wait for a time, or whose explanation is out of date
     private readonly HashSet<PendingGroup> _withVolumes = []; // groups that a volume record can affect
     private readonly HashSet<PendingGroup> _withAffinity = []; // groups that may wait for the tasks of other services
     private AffinityIndex _affinities = new();
+    private PriorityIndex _priorities = new();
     private ClusterState _state = new();
     private InheritedTasks _inherited = new([]);
     private bool _placesChanged;
     private bool _recordsChanged;
+    private bool _prioritiesChanged;
     private bool _isPlanned; // the present changes were already counted when they were planned
     private ulong _loads;
     private DateTimeOffset? _doubtEnds;
-    private HashSet<string> _doubted = []; // the nodes that the former leader served
+
+    /// <param name="restarts">Starts the replacements of evicted tasks; null if no such rule runs beside this one.</param>
+    public SchedulingRule(RestartSupervisor? restarts = null)
+    {
+        _orders = new(_nodes);
+        _plan = new(_orders.NoteFuller);
+        _preemption = new(restarts ?? new(), MoreMayFit);
+    }
 
     /// <summary>
     /// The Raft id of the manager that led before. It may be dead, and a task on one of its nodes would wait until that
@@ -59,7 +68,7 @@ public sealed class SchedulingRule : IIndexingRule
     public Func<ulong> FormerLeader { get; init; } = () => 0;
 
     public bool HasWork =>
-        _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
+        _queue.Highest is not null || _preassigned.Count > 0 || _stopped.Count > 0 || _prioritiesChanged
         || _changedNodes.Count > 0 || _inherited.Any
         || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
@@ -67,7 +76,7 @@ public sealed class SchedulingRule : IIndexingRule
     {
         get
         {
-            DateTimeOffset? due = null;
+            var due = _preemption.NextDue;
             foreach (var group in _toldTooLittle)
             {
                 if (due is null || group.ExplainAgainAt < due)
@@ -87,22 +96,22 @@ public sealed class SchedulingRule : IIndexingRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
+        _preemption.Clear();
         _groups.Clear();
         _queue.Clear();
-        _small.Clear();
         _preassigned.Clear();
         _refusedByNode.Clear();
         _changedNodes.Clear();
         _stopped.Clear();
         _toldTooLittle.Clear();
-        _leastLoaded.Clear();
         _withVolumes.Clear();
         _withAffinity.Clear();
         _affinities = AffinityIndex.Of(state);
+        _priorities = PriorityIndex.Of(state);
         _plan.Clear();
-        _recordsChanged = _placesChanged = false;
+        _recordsChanged = _placesChanged = _prioritiesChanged = false;
         _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
-        _doubted = [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)];
+        _orders.Avoid(_doubtEnds is null ? [] : [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)]);
         _inherited = new(state.Tasks.ListUnassigned());
         ReadInherited();
     }
@@ -129,7 +138,12 @@ public sealed class SchedulingRule : IIndexingRule
             case TaskChange task: NoteTask(task.Old, task.New, load); break;
             case NodeChange node: NoteNode(node.Old, node.New); break;
             case ManagerChange manager: NoteManager(manager.Old?.NodeId); NoteManager(manager.New?.NodeId); break;
-            case ServiceChange service: _affinities.Update(service.Old, service.New); _placesChanged = true; break;
+            case ServiceChange service:
+                _affinities.Update(service.Old, service.New);
+                _prioritiesChanged |= _priorities.Update(service.Old, service.New);
+                _placesChanged = true;
+                break;
+            case NamespaceChange: _prioritiesChanged = true; break;
             case ConfigChange config when VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New):
                 _recordsChanged = _placesChanged = true;
                 break;
@@ -144,38 +158,54 @@ public sealed class SchedulingRule : IIndexingRule
         if (_doubtEnds <= turn.Now)
         {
             _doubtEnds = null;
-            _leastLoaded.Clear();
+            _orders.Avoid([]);
         }
-        QueueWhatMayFitNow(turn.Now);
-        var filters = new Dictionary<GroupKey, NodeFilters>();
+        _orders.Trim();
+        QueueWhatMayFitNow(turn);
+        var (filters, nodes, evicted) = (new Dictionary<GroupKey, NodeFilters>(), NodesPerTurn, _preemption.Evicted);
         while (!turn.Exhausted && _preassigned.TryTake(out var id))
             CheckPreassigned(turn, id, filters);
-        var nodes = NodesPerTurn;
-        for (var left = _small.Count; left > 0 && nodes > 0 && _plan.Count < turn.BudgetOf(small: true) && _small.TryDequeue(out var group); left--)
+        // After an eviction, lower priorities wait a turn. They might take the room of its replacement, and be evicted next.
+        while (_preemption.Evicted == evicted && _queue.Highest is { } level)
         {
+            PlaceLevel(turn, level, ref nodes);
+            if (!level.IsEmpty)
+                break;
+        }
+        EmitPlan(turn);
+    }
+
+    private void PlaceLevel(Turn turn, PendingQueue.Level level, ref int nodes)
+    {
+        for (var left = level.Small.Count; left > 0 && nodes > 0 && _plan.Count < turn.BudgetOf(small: true); left--)
+        {
+            var group = level.Small.Dequeue();
             group.IsQueued = false;
             // The group may have grown.
             if (group.IsSmall)
                 nodes -= 1 + Place(turn, group, turn.BudgetOf(small: true));
             else
-                Queue(group);
+                _queue.Add(group);
         }
-        while (nodes > 0 && _plan.Count < turn.Budget && _queue.TryDequeue(out var group))
+        while (nodes > 0 && _plan.Count < turn.Budget && level.Large.TryDequeue(out var group))
         {
             group.IsQueued = false;
             // Other waiting groups are tried in the next turn.
             nodes -= 1 + Place(turn, group, turn.Budget);
         }
-        EmitPlan(turn);
     }
 
     private void NoteTask(TaskRecord? old, TaskRecord? task, LoadChange load)
     {
         switch (load)
         {
-            case LoadChange.Fuller: _loads++; _placesChanged = true; break;
+            case LoadChange.Fuller when _nodes.Find(task!.NodeId) is { } node:
+                _orders.NoteFuller(task.Spec, node);
+                _placesChanged = true;
+                _loads++;
+                break;
             case LoadChange.Freer: MoreMayFit(old!.NodeId); break;
-            case LoadChange.LessBacklog: _leastLoaded.Clear(); break;
+            case LoadChange.LessBacklog: _orders.NoteLessBacklog(); break;
         }
         var waited = old is not null && PendingGroup.IsWaiting(old);
         var waits = task is not null && PendingGroup.IsWaiting(task);
@@ -211,7 +241,7 @@ public sealed class SchedulingRule : IIndexingRule
     private void MoreMayFit(string nodeId)
     {
         _changedNodes.Add(nodeId);
-        _leastLoaded.Clear();
+        _orders.Clear();
         _loads++;
     }
 
@@ -225,57 +255,74 @@ public sealed class SchedulingRule : IIndexingRule
         var key = GroupKey.Of(task);
         if (!_groups.TryGetValue(key, out var group))
         {
-            _groups[key] = group = new PendingGroup(key, task);
+            _groups[key] = group = new PendingGroup(key, task) { Priority = ServicePriority.Of(_state, task) };
             if (VolumePin.MayApplyTo(task.Spec.Spec))
                 _withVolumes.Add(group);
         }
         group.Add(task);
-        Queue(group);
+        _queue.Add(group);
     }
 
     private void Leave(TaskRecord task)
     {
+        _preemption.Release(new(null, task.Id));
         if (task.NodeId.Length == 0)
             _groups.GetValueOrDefault(GroupKey.Of(task))?.Leave(task.Id);
         else if (_refusedByNode.TryGetValue(task.NodeId, out var refused) && refused.Remove(task.Id) && refused.Count == 0)
             _refusedByNode.Remove(task.NodeId);
     }
 
-    private void Queue(PendingGroup group)
+    private void QueueWhatMayFitNow(Turn turn)
     {
-        if (group.IsQueued)
-            return;
-        group.IsQueued = true;
-        (group.IsSmall ? _small : _queue).Enqueue(group);
-    }
-
-    private void QueueWhatMayFitNow(DateTimeOffset now)
-    {
+        var now = turn.Now;
+        if (_prioritiesChanged)
+            QueueByPriority();
         if (_changedNodes.Count > 0)
-            QueueForChangedNodes();
+            QueueForChangedNodes(turn);
+        foreach (var (group, taskId) in _preemption.NextDue <= now ? _preemption.TakeDue(now) : [])
+        {
+            if (group is null)
+                _preassigned.Add(taskId);
+            else
+                _queue.Add(group);
+        }
         foreach (var group in _toldTooLittle)
         {
             if (group.ExplainAgainAt <= now)
-                Queue(group);
+                _queue.Add(group);
         }
         if (_recordsChanged)
         {
             foreach (var group in _withVolumes)
             {
                 group.Ranking = null;
-                Queue(group);
+                _queue.Add(group);
             }
         }
         if (_placesChanged)
         {
             foreach (var group in _withAffinity)
-                Queue(group);
+                _queue.Add(group);
         }
         _recordsChanged = _placesChanged = false;
     }
 
+    /// <summary>Every waiting task may have another place in the queue now, or may be able to evict.</summary>
+    private void QueueByPriority()
+    {
+        _prioritiesChanged = false;
+        _queue.Clear();
+        foreach (var group in _groups.Values)
+        {
+            (group.IsQueued, group.Ranking, group.Priority) = (false, null, ServicePriority.Of(_state, group.Sample));
+            _queue.Add(group);
+        }
+        foreach (var id in _refusedByNode.Values.SelectMany(tasks => tasks))
+            _preassigned.Add(id);
+    }
+
     /// <summary>All other nodes have refused the waiting tasks already, and are checked again only for a new explanation.</summary>
-    private void QueueForChangedNodes()
+    private void QueueForChangedNodes(Turn turn)
     {
         var changed = new List<NodeLoad>();
         while (_changedNodes.TryTake(out var nodeId))
@@ -287,11 +334,12 @@ public sealed class SchedulingRule : IIndexingRule
             foreach (var id in tasks)
                 _preassigned.Add(id);
         }
+        _preemption.NoteChanged(turn, changed);
         var isTooMuchForATurn = (1L + changed.Count) * _groups.Count > SwarmLoop.ReadsPerTurn;
         foreach (var group in _groups.Values.Where(group => !group.IsQueued))
         {
             if (isTooMuchForATurn || _withAffinity.Contains(group) || changed.Exists(_filters.Of(_state, group.Sample).Pass))
-                Queue(group);
+                _queue.Add(group);
             else
                 _toldTooLittle.Add(group);
         }
@@ -331,8 +379,14 @@ public sealed class SchedulingRule : IIndexingRule
         if (!_refusedByNode.TryGetValue(task.NodeId, out var refused))
             _refusedByNode[task.NodeId] = refused = [];
         refused.Add(taskId);
-        if (node is not null)
-            turn.Explain(task, filters.Explain([node]));
+        if (node is null)
+            return;
+        turn.Explain(task, filters.Explain([node]));
+        // The new task of a move evicts nothing, since the old one still runs.
+        if (task.Slot == 0 && MayEvict(task, filters))
+            _preemption.MakeRoom(turn, new(null, taskId), task, 1, filters, affinity, [node]);
+        else
+            _preemption.Release(new(null, taskId));
     }
 
     /// <summary>Plans nodes for tasks of a group until the plan has as many tasks as the limit. Returns the number of nodes checked.</summary>
@@ -355,23 +409,15 @@ public sealed class SchedulingRule : IIndexingRule
         var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample);
         group.Ranking = null;
         _loads++;
-        if (ranking is null && group.IsSmall && filters.OfNode.Pin is null
-            && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
-        {
-            var nodes = LeastLoaded(filters, ref looked);
-            while (_plan.Count < limit && group.First is { } id && nodes.Find(group.Key.Spec, filters, turn.Now) is { } node)
-            {
-                _plan.Add(id, group.Sample, node);
-                group.RemoveFirst();
-            }
-            nodes.PutBack();
-        }
+        var replicas = ranking is null ? FirstReplicasOf(group) : null;
+        if (ranking is null && filters.OfNode.Pin is null && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
+            looked += PlaceByOrder(turn, group, filters, replicas, limit);
         if (_plan.Count < limit && group.First is not null)
         {
             if (ranking is null)
             {
                 var candidates = CandidatesFor(filters.OfNode);
-                ranking = new Ranking(new SpreadTree(group.Key.Spec, filters, candidates, turn.Now), filters, _loads, turn.Now);
+                ranking = new Ranking(new(group.Key.Spec, filters, candidates, turn.Now, replicas), filters, _loads, turn.Now);
                 looked += candidates.Count;
             }
             PlaceByTree(group, ranking.Tree, limit);
@@ -382,16 +428,56 @@ public sealed class SchedulingRule : IIndexingRule
         }
         else if (_plan.Count < limit)
         {
-            EmitPlan(turn);
-            Explain(turn, group, filters);
+            looked += Wait(turn, group, filters, affinity: null);
         }
         else
         {
             group.Ranking = ranking is null ? null : ranking with { Loads = _loads };
-            Queue(group);
+            _queue.Add(group);
         }
         return looked;
     }
+
+    /// <summary>Places what it can without a check of every node. Returns the number of nodes checked.</summary>
+    private int PlaceByOrder(Turn turn, PendingGroup group, NodeFilters filters, FirstReplicas? replicas, int limit)
+    {
+        var (spec, looked) = (group.Key.Spec, 0);
+        var fullest = replicas is null ? null : _orders.Fullest(spec.Spec, filters, ref looked);
+        var leastLoaded = replicas is null && group.IsSmall ? _orders.LeastLoaded(filters, ref looked) : null;
+        while (_plan.Count < limit && group.First is { } id
+            && (fullest?.Take(spec, filters, replicas!, turn.Now) ?? leastLoaded?.Find(spec, filters, turn.Now)) is { } node)
+        {
+            _plan.Add(id, group.Sample, node);
+            group.RemoveFirst();
+        }
+        fullest?.PutBack();
+        leastLoaded?.PutBack();
+        return looked;
+    }
+
+    /// <returns>Null unless the group is packed.</returns>
+    private FirstReplicas? FirstReplicasOf(PendingGroup group) =>
+        PackingScore.AppliesTo(_state, group.Key.Spec.Spec) ? FirstReplicas.Of(_state, group.Sample.ServiceId) : null;
+
+    /// <summary>No node can take the group's tasks now. Returns the number of nodes and tasks that were read to make room.</summary>
+    private int Wait(Turn turn, PendingGroup group, NodeFilters filters, ServiceAffinity? affinity)
+    {
+        EmitPlan(turn);
+        Explain(turn, group, filters);
+        if (!MayEvict(group.Sample, filters))
+        {
+            _preemption.Release(new(group));
+            return 0;
+        }
+        var (reads, hasMore) =
+            _preemption.MakeRoom(turn, new(group), group.Sample, group.Count, filters, affinity, CandidatesFor(filters.OfNode));
+        if (hasMore)
+            _queue.Add(group);
+        return reads;
+    }
+
+    private bool MayEvict(TaskRecord task, NodeFilters filters) => filters.OfNode.Priority > _priorities.Lowest
+        && NodeFilters.ReservationsOf(task.Spec.Spec) is not null && _state.Services.ContainsKey(task.ServiceId);
 
     private int PlaceByAffinity(Turn turn, PendingGroup group, int limit, ServiceAffinity affinity)
     {
@@ -401,7 +487,7 @@ public sealed class SchedulingRule : IIndexingRule
         group.Ranking = null;
         _loads++;
         var filters = new NodeFilters(group.Sample, NodeDemand.Of(_state, group.Sample), affinity);
-        var placement = new AffinityPlacement(turn, group, affinity, filters, CandidatesFor(filters.OfNode));
+        var placement = new AffinityPlacement(turn, group, affinity, filters, CandidatesFor(filters.OfNode), FirstReplicasOf(group));
         var fits = placement.Run(_plan, limit, NodesPerTurn);
         _placesChanged |= _plan.Count > 0;
         if (group.First is null)
@@ -410,13 +496,12 @@ public sealed class SchedulingRule : IIndexingRule
         }
         else if (fits)
         {
-            Queue(group);
+            _queue.Add(group);
         }
         else
         {
             _withAffinity.Add(group);
-            EmitPlan(turn);
-            Explain(turn, group, filters);
+            return placement.Looked + Wait(turn, group, filters, affinity);
         }
         return placement.Looked;
     }
@@ -427,6 +512,7 @@ public sealed class SchedulingRule : IIndexingRule
         _withVolumes.Remove(group);
         _withAffinity.Remove(group);
         _toldTooLittle.Remove(group);
+        _preemption.Release(new(group));
     }
 
     private IReadOnlyList<NodeLoad> CandidatesFor(NodeDemand demand)
@@ -443,19 +529,6 @@ public sealed class SchedulingRule : IIndexingRule
         Action<NodeLoad> add = Add;
         while (_plan.Count < limit && (id = group.First) is not null && tree.TryPlace(add))
             group.RemoveFirst();
-    }
-
-    private LeastLoadedNodes LeastLoaded(NodeFilters filters, ref int looked)
-    {
-        if (_leastLoaded.TryGetValue(filters.OfNode, out var nodes))
-            return nodes;
-        if (_leastLoaded.Count >= MaxOrders)
-            _leastLoaded.Clear();
-        var candidates = _nodes.Of(filters.OfNode.Owner);
-        looked += candidates.Count;
-        if (_doubtEnds is not null)
-            candidates = [.. candidates.Where(node => !_doubted.Contains(node.Node.Id))];
-        return _leastLoaded[filters.OfNode] = new LeastLoadedNodes(filters, candidates);
     }
 
     private bool IsWithFormerLeader(HeldSession session) => Nodes.SessionHolder.Of(_state, session)?.RaftId == FormerLeader();
@@ -478,25 +551,10 @@ public sealed class SchedulingRule : IIndexingRule
         turn.Emit(new Mutation { AssignTask = assign });
     }
 
-    private string ExplainRecord(VolumePin pin, PendingGroup group, NodeFilters filters)
-    {
-        if (pin.Held is { } held)
-            return Docker.VolumeWait.Of(held).ToString();
-        var record = pin.Record;
-        var node = _nodes.Find(record.NodeId);
-        string obstacle;
-        // A team writes its own records, and must learn nothing about the nodes of others through them.
-        if (group.Key.Spec.ServiceAnnotations.Namespace.Length > 0 && node?.Node.Owner != filters.OfNode.Owner)
-            obstacle = Docker.VolumeWait.NodeForeign;
-        else
-            obstacle = node is null ? Docker.VolumeWait.NodeRemoved : Docker.NodeObstacle.Format(filters.ObstaclesOn(node));
-        return new Docker.VolumeWait(record.Volume, record.Hostname, obstacle).ToString();
-    }
-
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)
     {
         var reasons = filters.OfNode.Pin is { } pin
-            ? ExplainRecord(pin, group, filters)
+            ? pin.Explain(_nodes.Find(pin.Record.NodeId), group.Key.Spec.ServiceAnnotations, filters)
             : filters.Explain(_nodes.Of(filters.OfNode.Owner));
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;
@@ -513,7 +571,7 @@ public sealed class SchedulingRule : IIndexingRule
             }
             if (turn.IsExhausted(group.IsSmall))
             {
-                Queue(group);
+                _queue.Add(group);
                 return;
             }
             turn.Explain(task, text);

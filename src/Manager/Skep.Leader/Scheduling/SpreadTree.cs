@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf.Collections;
+using Skep.Leader.Packing;
 
 namespace Skep.Leader.Scheduling;
 
@@ -7,33 +8,48 @@ namespace Skep.Leader.Scheduling;
 /// The nodes that can take the tasks of one spec, as a tree by the placement preferences (spread over racks, then over hosts, …). Each task goes down the branches
 /// with the fewest tasks of its service, and in the leaf to the best node: one without repeated failures, then with the fewest tasks of the service, then with the
 /// fewest tasks. This takes O(log n) per task and level. The tree is valid while only its own placements change the loads of the nodes.
+/// With packing, the best node is the one that crowds the first replicas least, and then the one with the best score.
 /// </summary>
 internal sealed class SpreadTree
 {
-    private readonly Branch _root = new();
     private readonly TaskSpecRecord _spec;
     private readonly DateTimeOffset _now;
     private readonly NodeFilters _filters;
+    private readonly IReadOnlyList<NodeLoad> _nodes;
+    private readonly (FirstReplicas Replicas, PackingScore Score)? _packing;
+    private Branch _root = new();
+    private bool _isOutdated;
 
-    public SpreadTree(TaskSpecRecord spec, NodeFilters filters, IReadOnlyList<NodeLoad> nodes, DateTimeOffset now)
+    /// <param name="replicas">Null unless the tasks are packed. The tree counts its placements in it.</param>
+    public SpreadTree(TaskSpecRecord spec, NodeFilters filters, IReadOnlyList<NodeLoad> nodes, DateTimeOffset now, FirstReplicas? replicas)
     {
-        _spec = spec;
-        _now = now;
-        _filters = filters;
-        var preferences = spec.Spec.Placement?.Preferences ?? [];
-        for (var i = 0; i < nodes.Count; i++)
-        {
-            // Every node counts in its branch, even if it can take no more tasks: the branches are to be balanced as a whole.
-            var tasks = nodes[i].TasksOf(spec.ServiceId);
-            var leaf = Descend(nodes[i].Node, preferences, tasks);
-            if (filters.Pass(nodes[i]))
-                leaf.Nodes.Enqueue(nodes[i], RankOf(nodes[i], i));
-        }
-        _root.Arrange();
+        (_spec, _now, _filters, _nodes) = (spec, now, filters, nodes);
+        _packing = replicas is null ? null : (replicas, new(nodes, spec.Spec));
+        Build();
     }
 
     /// <summary>Calls <paramref name="place"/> with the best node for one task. Returns false if no node can take it.</summary>
-    public bool TryPlace(Action<NodeLoad> place) => TryPlace(_root, place);
+    public bool TryPlace(Action<NodeLoad> place)
+    {
+        if (_isOutdated)
+            Build();
+        return TryPlace(_root, place);
+    }
+
+    private void Build()
+    {
+        (_root, _isOutdated) = (new(), false);
+        var preferences = _spec.Spec.Placement?.Preferences ?? [];
+        for (var i = 0; i < _nodes.Count; i++)
+        {
+            // Every node counts in its branch, even if it can take no more tasks: the branches are to be balanced as a whole.
+            var tasks = _nodes[i].TasksOf(_spec.ServiceId);
+            var leaf = Descend(_nodes[i].Node, preferences, tasks);
+            if (_filters.Pass(_nodes[i]))
+                leaf.Nodes.Enqueue(_nodes[i], RankOf(_nodes[i], i));
+        }
+        _root.Arrange();
+    }
 
     private Branch Descend(Wire.Node node, RepeatedField<Wire.PlacementPreference> preferences, int tasks)
     {
@@ -65,7 +81,10 @@ internal sealed class SpreadTree
     private Rank RankOf(NodeLoad node, int index)
     {
         var failures = node.RecentFailures(_spec, _now);
-        return new Rank(failures >= NodeLoad.MaxFailures ? failures : 0, node.TasksOf(_spec.ServiceId), node.Tasks, index);
+        var (crowding, load) = _packing is var (replicas, score)
+            ? (replicas.CrowdingOn(node.Node), score.Of(node))
+            : (node.TasksOf(_spec.ServiceId), node.Tasks);
+        return new Rank(failures >= NodeLoad.MaxFailures ? failures : 0, crowding, load, index);
     }
 
     private bool TryPlace(Branch branch, Action<NodeLoad> place)
@@ -90,20 +109,25 @@ internal sealed class SpreadTree
             return false;
         place(node);
         leaf.Tasks++;
-        if (_filters.HasRoom(node))
-            leaf.Chosen.Enqueue((node, rank with { TasksOfService = rank.TasksOfService + 1, Tasks = rank.Tasks + 1 }));
+        _isOutdated = _packing?.Replicas.Count(node.Node, 1) == true;
+        if (!_filters.HasRoom(node))
+            return true;
+        if (_packing is null)
+            leaf.Chosen.Enqueue((node, rank with { Crowding = rank.Crowding + 1, Load = rank.Load + 1 }));
+        else
+            leaf.Nodes.Enqueue(node, RankOf(node, rank.Index));
         return true;
     }
 
-    private readonly record struct Rank(int Failures, int TasksOfService, int Tasks, int Index) : IComparable<Rank>
+    private readonly record struct Rank(int Failures, int Crowding, double Load, int Index) : IComparable<Rank>
     {
         public int CompareTo(Rank other)
         {
             if (Failures != other.Failures)
                 return Failures.CompareTo(other.Failures);
-            if (TasksOfService != other.TasksOfService)
-                return TasksOfService.CompareTo(other.TasksOfService);
-            return Tasks != other.Tasks ? Tasks.CompareTo(other.Tasks) : Index.CompareTo(other.Index);
+            if (Crowding != other.Crowding)
+                return Crowding.CompareTo(other.Crowding);
+            return Load != other.Load ? Load.CompareTo(other.Load) : Index.CompareTo(other.Index);
         }
     }
 
@@ -122,7 +146,7 @@ internal sealed class SpreadTree
 
         public PriorityQueue<Branch, BranchRank> Order { get; } = new();
 
-        /// <summary>Nodes that were not chosen yet.</summary>
+        /// <summary>Nodes that were not chosen yet; with packing, all.</summary>
         public PriorityQueue<NodeLoad, Rank> Nodes { get; } = new();
 
         /// <summary>

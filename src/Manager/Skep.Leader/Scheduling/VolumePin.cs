@@ -36,6 +36,18 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         return pin;
     }
 
+    /// <summary>Says why a service's task waits for the record's node, which is null if it was removed.</summary>
+    public string Explain(NodeLoad? node, Annotations service, NodeFilters filters)
+    {
+        if (Held is { } held)
+            return VolumeWait.Of(held).ToString();
+        // A team writes its own records, and must learn nothing about the nodes of others through them.
+        var obstacle = service.Namespace.Length > 0 && node?.Node.Owner != filters.OfNode.Owner ? VolumeWait.NodeForeign
+            : node is null ? VolumeWait.NodeRemoved
+            : NodeObstacle.Format(filters.ObstaclesOn(node));
+        return new VolumeWait(Record.Volume, Record.Hostname, obstacle).ToString();
+    }
+
     public static bool MayApplyTo(TaskSpec spec) =>
         spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(CanHaveRecord);
 

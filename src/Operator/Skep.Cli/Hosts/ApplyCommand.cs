@@ -12,7 +12,8 @@ internal static class ApplyCommand
     {
         var watch = new Option<bool>("--watch")
         {
-            Description = "Node autoscaling: keep running, add machines up to each group's max for pending tasks, and destroy idle ones",
+            Description = "Node autoscaling: keep running, add machines up to each group's max for pending tasks, and destroy idle ones. "
+                + "With --dry-run, show which machines 'consolidate' would empty",
         };
         var common = new HostOptions();
         var command = new Command("apply", """
@@ -34,9 +35,13 @@ internal static class ApplyCommand
                 [.. spec.Addons.Select(addon => AddonCommand.RequestOf(addon, options.File))]);
             void PrintJson(ApplyResult result) => arguments.PrintJson(() => ApplyOutput.ToJson(result, options.AbandonedVolumes));
             if (arguments.GetValue(watch) && !options.IsDryRun)
+            {
                 await ServiceProgram.RunAsync(new NodeAutoscaler(context, options, spec, PrintJson).RunAsync, cancellation);
-            else
-                ApplyOutput.Finish(arguments, options, await ApplyOperation.RunAsync(context, request, cancellation));
+                return;
+            }
+            var result = await ApplyOperation.RunAsync(context, request, cancellation);
+            var machines = arguments.GetValue(watch) ? await ConsolidationPreview.RunAsync(context, options, spec, cancellation) : null;
+            ApplyOutput.Finish(arguments, options, result, machines);
         });
     }
 }

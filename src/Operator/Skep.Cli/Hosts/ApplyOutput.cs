@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Skep.Leader.Rebalancing;
 using Skep.Operations.Clusters;
 
 namespace Skep.Cli.Hosts;
@@ -7,9 +9,17 @@ namespace Skep.Cli.Hosts;
 /// <summary>How skep up, apply, upgrade and the machine commands end.</summary>
 internal static class ApplyOutput
 {
-    public static void Finish(ParseResult arguments, HostRequest options, ApplyResult result)
+    /// <param name="consolidation">What a dry run of node autoscaling has found.</param>
+    public static void Finish(
+        ParseResult arguments, HostRequest options, ApplyResult result, IReadOnlyList<ConsolidationRow>? consolidation = null)
     {
-        arguments.PrintJson(() => ToJson(result, options.AbandonedVolumes));
+        arguments.PrintJson(() =>
+        {
+            var json = ToJson(result, options.AbandonedVolumes);
+            if (consolidation is not null)
+                json["consolidation"] = JsonSerializer.SerializeToNode(consolidation, RebalanceJson.Default.IReadOnlyListConsolidationRow);
+            return json;
+        });
         result.ThrowIfFailed();
         if (options.IsDryRun)
             Confirmation.ReportDryRun();

@@ -31,7 +31,7 @@ internal static class NamespaceTable
         Share(space.Used.Tasks, space.Spec.Limits.Tasks, Number),
         Share(space.Used.NanoCPUs / 1e9, space.Spec.Limits.NanoCPUs / 1e9, Number),
         Share(space.Used.MemoryBytes, space.Spec.Limits.MemoryBytes, Quantities.Size),
-        string.Join(", ", space.Spec.Allow),
+        string.Join(", ", space.Spec.MaxPriority > 0 ? [.. space.Spec.Allow, $"priority {space.Spec.MaxPriority}"] : space.Spec.Allow),
     ];
 
     private static string Share(double used, double most, Func<double, string> say) => most > 0 ? $"{say(used)} of {say(most)}" : used > 0 ? say(used) : "-";

@@ -11,6 +11,10 @@ internal sealed class RuleOptions
     private readonly Option<string?> _cpus = new("--cpus") { Description = "CPU quota for all its tasks; 0 for no limit" };
     private readonly Option<string?> _memory = new("--memory") { Description = "Memory quota, such as 16g" };
     private readonly Option<string?> _tasks = new("--tasks") { Description = "Maximum number of tasks" };
+    private readonly Option<string?> _maxPriority = new("--max-priority")
+    {
+        Description = "Highest x-priority that its services may have (0 for a new namespace)",
+    };
     private readonly Option<bool?> _ownNodes = new("--own-nodes")
     {
         Description = "Run its tasks only on dedicated nodes; false to use the common nodes",
@@ -27,7 +31,7 @@ internal sealed class RuleOptions
 
     public Command AddTo(Command command)
     {
-        foreach (var option in (Option[])[_ownNodes, _cpus, _memory, _tasks, _allow, _refuse])
+        foreach (var option in (Option[])[_ownNodes, _cpus, _memory, _tasks, _maxPriority, _allow, _refuse])
             command.Add(option);
         return command;
     }
@@ -40,6 +44,7 @@ internal sealed class RuleOptions
             throw new CommandException($"invalid permission '{unknown}': use one of {string.Join(", ", Reach.All)}");
         spec.Allow = [.. spec.Allow.Union(allow).Except(refuse)];
         spec.OwnNodes = arguments.GetValue(_ownNodes) ?? spec.OwnNodes;
+        spec.MaxPriority = arguments.GetValue(_maxPriority) is { } priority ? NamespaceLimits.MaxPriority(priority) : spec.MaxPriority;
         spec.Limits = new()
         {
             NanoCPUs = arguments.GetValue(_cpus) is { } cpus ? NamespaceLimits.NanoCpus(cpus) : spec.Limits.NanoCPUs,

@@ -53,7 +53,8 @@ public sealed class ClusterNamespaces(DockerApi api)
             var present = all.FirstOrDefault(space => space.ID == spec.Name);
             // One whose last host was taken out of the file must not spread to the common nodes.
             spec.OwnNodes |= present?.Spec.OwnNodes == true;
-            if (present?.Spec is { } old && old.OwnNodes == spec.OwnNodes && old.Limits == spec.Limits && old.Allow.ToHashSet().SetEquals(spec.Allow))
+            if (present?.Spec is { } old && old.OwnNodes == spec.OwnNodes && old.Limits == spec.Limits
+                && old.MaxPriority == spec.MaxPriority && old.Allow.ToHashSet().SetEquals(spec.Allow))
                 continue;
             changes.Add($"{(present is null ? "create" : "update")} namespace {spec.Name}");
             present?.Spec = spec;

@@ -14,6 +14,11 @@ public static class NamespaceLimits
         ? bytes
         : throw new CommandException($"invalid amount of memory '{text}': use a value such as 512m or 16g");
 
+    public static int MaxPriority(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var priority) && priority <= DockerLabels.MaxPriority
+            ? priority
+            : throw new CommandException($"invalid priority '{text}': use a whole number from 0 to {DockerLabels.MaxPriority}");
+
     public static long Tasks(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var tasks) ? tasks : throw new CommandException(
         $"invalid number of tasks '{text}'");
 }

@@ -22,6 +22,13 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
 
     private NodeAssessment Assessment => field ??= new(new(nodes, services, tasks) { Records = Records });
 
+    public static async Task<MachineDemand> ReadAsync(Client.DockerApi api, ClusterSpec spec, CancellationToken cancellation) =>
+        new(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation), await api.Tasks.ListAsync(cancellation))
+        {
+            Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
+            Records = await new Stacks.Records.VolumeRecordStore(api).ReadAllAsync(cancellation),
+        };
+
     public Types.Node? NodeOf(string machine) => _byMachine[machine].MaxBy(node => node.Status.State == NodeState.Ready);
 
     /// <summary>What the managers know of a node's data. What only its host or the registry can tell is asked before it is destroyed.</summary>
@@ -29,9 +36,15 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
         || data is { Evidence: not DataEvidence.Possible, Kind: not DataKind.Images });
 
     /// <summary>Whether a node runs only what every node runs, no service is tied to it, and it is not known to have data.</summary>
-    public bool IsEmpty(Types.Node node) => node.ManagerStatus is null && !_named.Contains(node.ID) && !_named.Contains(node.Description.Hostname)
-        && _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID) || task.HasEnded() || node.Status.State == NodeState.Down)
-        && !DataOn(node).Any();
+    public bool IsEmpty(Types.Node node) =>
+        _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID) || task.HasEnded() || node.Status.State == NodeState.Down)
+        && ReasonToKeep(node) is null;
+
+    /// <summary>Why a node's machine is needed, wherever its tasks might go; null if it is not.</summary>
+    public string? ReasonToKeep(Types.Node node) => node.ManagerStatus is not null ? "it is a manager"
+        : _named.Contains(node.ID) || _named.Contains(node.Description.Hostname) ? "a service's constraint names it"
+        : DataOn(node).ToList() is [_, ..] data ? $"it has {string.Join(", ", data)}"
+        : null;
 
     /// <summary>The tasks for which the scheduler has found no node, and which a new machine of the group could take.</summary>
     public List<Types.Task> WaitingFor(MachineGroup group)

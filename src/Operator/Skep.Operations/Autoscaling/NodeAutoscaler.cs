@@ -4,7 +4,6 @@ using Skep.Hosts;
 using Skep.Operations.Clusters;
 using Skep.Planning;
 using Skep.Stacks.Nodes;
-using Skep.Stacks.Records;
 
 namespace Skep.Operations.Autoscaling;
 
@@ -41,9 +40,11 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
         var scaler = new NodeScaler(spec, spec.MostCost is null ? [] : await machines.CostsAsync(cancellation));
         foreach (var group in spec.Groups.Where(group => group.Grows))
             context.Report(
-                $"{group.Name}: {group.Count} to {group.Most} machines. Idle machines beyond {group.Count} are "
-                + "destroyed, unless they have data.");
+                $"{group.Name}: {group.Count} to {group.Most} machines. " + (group.Headroom is { } headroom
+                    ? $"Those beyond {group.Count} are emptied and destroyed if the other nodes keep {headroom}% free, unless they have data."
+                    : $"Idle machines beyond {group.Count} are destroyed, unless they have data."));
         context.Confirm();
+        var consolidator = new MachineConsolidator(spec, hosts, Log);
         while (true)
         {
             try
@@ -51,9 +52,14 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
                 await machines.LookAsync(cancellation);
                 using var link = await hosts.ConnectAsync(cancellation);
                 if (ClusterSettings.ArePaused(await link.Api.Swarm.GetAsync(cancellation)))
+                {
                     Log(ClusterSettings.Paused);
-                else if (await StepAsync(link, hosts, scaler, cancellation))
+                    await consolidator.CancelAsync(link, cancellation);
+                }
+                else if (await StepAsync(link, hosts, scaler, consolidator, cancellation))
+                {
                     continue;
+                }
             }
             catch (CommandException e)
             {
@@ -63,21 +69,16 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
         }
     }
 
-    private async Task<MachineDemand> ReadAsync(DockerApi api, CancellationToken cancellation) =>
-        new(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation), await api.Tasks.ListAsync(cancellation))
-        {
-            Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
-            Records = await new VolumeRecordStore(api).ReadAllAsync(cancellation),
-        };
-
     /// <summary>The history tells of this label.</summary>
-    private static Task NoteAsync(ManagerLink link, Types.Node node, string words, CancellationToken cancellation) => link.UpdateAsync(node.ID, node => (node.Labels ??= [])[Wire.AutomationLabels.Decision] = words, cancellation);
+    internal static Task NoteAsync(ManagerLink link, Types.Node node, string words, CancellationToken cancellation) =>
+        link.UpdateAsync(node.ID, node => (node.Labels ??= [])[Wire.AutomationLabels.Decision] = words, cancellation);
 
     /// <returns>Whether a machine has gone, so that the next one may follow at once.</returns>
-    private async Task<bool> StepAsync(ManagerLink link, ClusterHosts hosts, NodeScaler scaler, CancellationToken cancellation)
+    private async Task<bool> StepAsync(
+        ManagerLink link, ClusterHosts hosts, NodeScaler scaler, MachineConsolidator consolidator, CancellationToken cancellation)
     {
         var (machines, guard) = (hosts.Machines!, DataGuards.Create(hosts.Ssh));
-        var demand = await ReadAsync(link.Api, cancellation);
+        var demand = await MachineDemand.ReadAsync(link.Api, spec, cancellation);
         foreach (var (name, (at, why)) in _ordered.ToList())
         {
             if (demand.NodeOf(name) is { } node)
@@ -85,6 +86,9 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
             if (demand.NodeOf(name) is not null || (Elapsed - at > Unlisted && !machines.Names.Contains(name)))
                 _ordered.Remove(name);
         }
+        // A node that is given back may be enough for the tasks that wait.
+        if (await consolidator.StepAsync(link, demand, group => scaler.IsShortOf(group, demand), Elapsed, cancellation))
+            return false;
         var decision = scaler.Decide(demand, [.. machines.Names.Union(_ordered.Keys)], Elapsed);
         if (decision is { Destroy: { } idle })
         {
@@ -144,7 +148,7 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
             if (node is not null)
             {
                 await link.UpdateAsync(node.ID, closed => (closed.Availability, (closed.Labels ??= [])[NodeFacts.DrainedLabel]) = ("pause", "active"), cancellation);
-                if (!(await ReadAsync(link.Api, cancellation)).IsEmpty(node) || await hasData())
+                if (!(await MachineDemand.ReadAsync(link.Api, spec, cancellation)).IsEmpty(node) || await hasData())
                     return false;
                 await NoteAsync(link, node, $"its machine is destroyed, because {why}", cancellation);
             }

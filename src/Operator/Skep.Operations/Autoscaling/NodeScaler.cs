@@ -38,6 +38,11 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
             var waiting = all.FindAll(task => waited.Contains(task.ID) && !_hopeless.Contains((group.Name, task.ID)));
             var empty = _emptySince.Keys.Where(group.Has).ToList();
             var extras = group.ExtrasOf(machines).ToHashSet();
+            if (empty.FindLast(machine => extras.Contains(machine) && demand.NodeOf(machine) is { } node && IsEmptying(node)) is { } emptied)
+                return new(group, [], emptied, "the other nodes have room for its load");
+            // With consolidation, a working node goes only if the others have headroom without it.
+            if (group.Headroom is not null)
+                extras.RemoveWhere(machine => demand.NodeOf(machine)?.TakesTasks() == true);
             if (empty.FindLast(machine => extras.Contains(machine) && now - _emptySince[machine] >= group.Idle + (demand.NodeOf(machine) is null ? Boot : default)) is { } idle)
                 return new(group, [], idle, demand.NodeOf(idle) is null ? "it did not join the cluster" : "it was idle");
             if (empty.Exists(machine => demand.NodeOf(machine)?.TakesTasks() == true))
@@ -54,11 +59,19 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
         return decision;
     }
 
+    /// <summary>Whether tasks wait that another machine of the group might help.</summary>
+    public bool IsShortOf(MachineGroup group, MachineDemand demand) =>
+        demand.WaitingFor(group).Exists(task => !_hopeless.Contains((group.Name, task.ID)));
+
+    public static bool IsEmptying(Types.Node node) =>
+        node.Spec.Availability == "pause" && node.Spec.Labels?.ContainsKey(DockerLabels.Emptying) == true;
+
     /// <summary>Starts a machine's idle time again, because it has turned out to have data.</summary>
     public void Keep(string machine) => _emptySince.Remove(machine);
 
     /// <summary>A node that a person has drained or paused is theirs. One that a watch paused before it was killed is not.</summary>
-    private static bool IsInUse(Types.Node node) => node.Spec.Availability == "active" || (node.Spec.Availability == "pause" && node.Spec.Labels?.ContainsKey(NodeFacts.DrainedLabel) == true);
+    private static bool IsInUse(Types.Node node) => node.Spec.Availability == "active" || IsEmptying(node)
+        || (node.Spec.Availability == "pause" && node.Spec.Labels?.ContainsKey(NodeFacts.DrainedLabel) == true);
 
     /// <param name="budget">Null for no limit.</param>
     private NodeDecision Grow(MachineGroup group, MachineDemand demand, List<Types.Task> waiting, IReadOnlyList<string> machines, decimal? budget)

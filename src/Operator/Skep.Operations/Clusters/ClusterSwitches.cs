@@ -12,6 +12,7 @@ internal static class ClusterSwitches
         (string Label, bool? IsOn, string What)[] switches =
         [
             (Wire.AutomationLabels.Rebalance, cluster.Rebalances, "automatic rebalancing"),
+            (Wire.AutomationLabels.Packing, cluster.Packs, "packing"),
             (Docker.DockerLabels.NetworkEncrypted, cluster.EncryptsOverlays, "encryption of new overlay networks"),
         ];
         if (cluster.ClusterId is null || Array.TrueForAll(switches, one => one.IsOn is null))

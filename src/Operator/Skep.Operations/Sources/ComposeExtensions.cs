@@ -11,7 +11,7 @@ internal static class ComposeExtensions
     private const string Ports = "x-ports";
 
     /// <summary>Each x-NAME is another way to write the labels skep.NAME and skep.NAME.KEY.</summary>
-    private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance", "affinity"];
+    private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance", "affinity", "priority"];
 
     /// <param name="yaml">The project as docker compose prints it.</param>
     /// <exception cref="FormatException">One has the wrong form.</exception>

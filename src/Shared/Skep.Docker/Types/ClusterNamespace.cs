@@ -24,6 +24,9 @@ public sealed class NamespaceSpec
     /// <summary>0 is no limit.</summary>
     public NamespaceAmounts Limits { get; set; } = new();
 
+    /// <summary>The highest priority that its services may have.</summary>
+    public int MaxPriority { get; set; }
+
     /// <summary>What may reach beyond it.</summary>
     public List<string> Allow { get; set; } = [];
 }

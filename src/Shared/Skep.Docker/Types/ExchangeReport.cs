@@ -52,6 +52,7 @@ public sealed record ExchangedAutomation
     public const string Schedule = "schedule";
     public const string Autoscaling = "autoscaling";
     public const string Rebalancing = "rebalancing";
+    public const string Priority = "priority";
     public const string GitOps = "gitops";
 
     public string Kind { get; set; } = "";

@@ -26,7 +26,7 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
         Inline = new InlineContext(loop);
         Hosts = [.. hosts.Select(name => new SimulatedHost(this, name))];
         Manager = new(new(Self, Self), _store, this, ManagerRules.Create, NewSeed, Clock.ForProcess(() => true),
-            NullLogger<ManagerService>.Instance);
+            NullLogger<ManagerService>.Instance, errands: () => Errands);
         Manager.Failed += fault => loop.Fail("no exceptions", $"{fault}");
         _store.SubscriberFailed += fault => loop.Fail("no exceptions", $"{fault}");
         _store.Subscribe(OnChanges);
@@ -51,6 +51,9 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
     public InlineContext Inline { get; }
 
     public ManagerService Manager { get; }
+
+    /// <summary>The leader's background jobs. Set them before it starts.</summary>
+    public IReadOnlyList<Leader.Errands.IErrand> Errands { get; set; } = [];
 
     public Registry Registry { get; } = new();
 

@@ -20,6 +20,7 @@ public sealed class ComposeExtensionsTests
     [InlineData("x-schedule: 0 3 * * *", "skep.schedule=0 3 * * *")]
     [InlineData("x-scale: { min: 2, max: 9 }", "skep.scale.min=2 skep.scale.max=9")]
     [InlineData("x-rebalance: true", "skep.rebalance=true")]
+    [InlineData("x-priority: -10", "skep.priority=-10")]
     [InlineData("x-backup: { keep: { daily: 7 }, before: [a, b] }", "skep.backup.keep.daily=7 skep.backup.before=[\"a\",\"b\"]")]
     [InlineData("x-other: 1", "")]
     public void Lines_become_labels(string line, string labels)

@@ -21,6 +21,7 @@ internal enum AccessRule
     Port,
     Name,
     Affinity,
+    Priority,
     Route,
 
     /// <summary>Only its own volumes are deleted.</summary>

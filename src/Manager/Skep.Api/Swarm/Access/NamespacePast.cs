@@ -23,7 +23,7 @@ internal static class NamespacePast
     {
         var began = part.Namespaces[space].Meta.CreatedAt.ToDateTimeOffset();
         var nodes = part.Nodes.Values.Select(node => node.Description?.Hostname).ToHashSet();
-        return entry => entry.At >= began && IsVisible(entry)
+        return whole => whole.At >= began && IsVisible(whole) && whole.Within(space) is var entry
             ? entry with { Name = Narrow(entry.Name)!, Service = Narrow(entry.Service), Why = Narrow(entry.Why) }
             : null;
 

@@ -1,4 +1,5 @@
 using Skep.Leader.Allocation;
+using Skep.Leader.Priorities;
 using Skep.Routes;
 using Skep.Wire;
 
@@ -60,7 +61,8 @@ internal sealed class ProjectGuard(Tenant tenant)
                 .Concat(_volumes.WiderMounts(grants, spec))
                 .Concat(_volumes.ForeignBackups(after).Except(_volumes.ForeignBackups(tenant.Services)))
                 .Concat(_names.DenialsOf(spec, grants))
-                .Concat(AffinityOf(spec).Except(grants.SelectMany(AffinityOf)));
+                .Concat(AffinityOf(spec).Except(grants.SelectMany(AffinityOf)))
+                .Concat(PriorityOf(spec, grants));
             foreach (var denial in added)
                 yield return denial;
         }
@@ -87,6 +89,14 @@ internal sealed class ProjectGuard(Tenant tenant)
             .FirstOrDefault(service => service is not null)
         where target is not null && !tenant.Owns(target.Spec.Annotations)
         select new Denial(AccessRule.Affinity, $"the affinity rule {rule} would constrain another project's tasks");
+
+    /// <summary>A project's cap is the highest priority that an admin has given one of its services.</summary>
+    private static IEnumerable<Denial> PriorityOf(ServiceSpec spec, List<ServiceSpec> grants)
+    {
+        var cap = grants.Select(grant => ServicePriority.Of(grant.Annotations)).Append(0).Max();
+        if (ServicePriority.Of(spec.Annotations) is var asked && asked > cap)
+            yield return new(AccessRule.Priority, $"the priority {asked} is above the project's cap of {cap}");
+    }
 
     private IEnumerable<Denial> ReferencesOf(ServiceSpec spec)
     {

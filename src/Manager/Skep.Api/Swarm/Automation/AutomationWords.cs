@@ -9,7 +9,8 @@ namespace Skep.Api.Swarm.Automation;
 internal static class AutomationWords
 {
     /// <param name="task">The task that is meant, like web.2; empty for the whole service.</param>
-    public static IReadOnlyList<Problem> Of(ClusterState state, string serviceId, string task, DateTimeOffset now)
+    /// <param name="space">The namespace to which the reader is confined; null for none.</param>
+    public static IReadOnlyList<Problem> Of(ClusterState state, string serviceId, string task, DateTimeOffset now, string? space = null)
     {
         if (state.Services.GetValueOrDefault(serviceId) is not { Automation: { } notes } service)
             return [];
@@ -23,7 +24,8 @@ internal static class AutomationWords
                 $"fix that, then run {Run.AsAdmin($"skep cluster rebalance {name}")}");
         if (ScheduleOf(service, now) is { Next: not null } schedule)
             Say(Cause.Status, $"Its next run is at {schedule.NextText}, by the schedule {schedule.Cron}.", Remedy.None);
-        var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task).ToList();
+        var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task)
+            .Select(entry => space is null ? entry : entry.Within(space)).ToList();
         if (decisions.Count > 0)
             Say(Cause.Status,
                 "Latest automatic "

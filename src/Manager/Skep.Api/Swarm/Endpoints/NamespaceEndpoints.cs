@@ -22,7 +22,14 @@ internal sealed class NamespaceEndpoints(SwarmAccess swarm)
             var (spec, used) = (space.Spec, NamespaceUse.Of(state, space.Id, services[space.Id]));
             return new Types.ClusterNamespace
             {
-                Spec = new() { Name = space.Id, OwnNodes = spec.OwnNodes, Limits = new() { NanoCPUs = spec.NanoCpus, MemoryBytes = spec.MemoryBytes, Tasks = spec.Tasks }, Allow = [.. spec.Allow] },
+                Spec = new()
+                {
+                    Name = space.Id,
+                    OwnNodes = spec.OwnNodes,
+                    Limits = new() { NanoCPUs = spec.NanoCpus, MemoryBytes = spec.MemoryBytes, Tasks = spec.Tasks },
+                    MaxPriority = spec.MaxPriority,
+                    Allow = [.. spec.Allow],
+                },
                 Used = new() { NanoCPUs = (long)used.NanoCpus, MemoryBytes = (long)used.MemoryBytes, Tasks = (long)used.Tasks },
                 Services = services[space.Id].Count(),
                 Nodes = [.. nodes[space.Id]],
@@ -64,6 +71,18 @@ internal sealed class NamespaceEndpoints(SwarmAccess swarm)
     private static async Task<Wire.PutNamespaceRequest> ReadRequestAsync(ApiContext context)
     {
         var spec = await context.ReadAsync<Types.NamespaceSpec>();
-        return new() { Name = spec.Name, Spec = new() { OwnNodes = spec.OwnNodes, NanoCpus = spec.Limits.NanoCPUs, MemoryBytes = spec.Limits.MemoryBytes, Tasks = spec.Limits.Tasks, Allow = { (spec.Allow ?? []).Distinct() } } };
+        return new()
+        {
+            Name = spec.Name,
+            Spec = new()
+            {
+                OwnNodes = spec.OwnNodes,
+                NanoCpus = spec.Limits.NanoCPUs,
+                MemoryBytes = spec.Limits.MemoryBytes,
+                Tasks = spec.Limits.Tasks,
+                MaxPriority = spec.MaxPriority,
+                Allow = { (spec.Allow ?? []).Distinct() },
+            },
+        };
     }
 }

@@ -11,6 +11,7 @@ internal sealed class RebalanceEndpoints(SwarmAccess swarm, LoggedLoads loads)
     {
         routes.Map("GET", "/skep/rebalance/plan", PlanAsync);
         routes.Map("POST", "/skep/rebalance", BeginAsync);
+        routes.Map("POST", "/skep/rebalance/consolidation", PlanConsolidationAsync);
         routes.Map("GET", "/skep/rebalance", context => context.WriteJsonAsync(swarm.Read(context, Progress), RebalanceJson.Default.IReadOnlyListRebalanceProgress));
     }
 
@@ -29,9 +30,20 @@ internal sealed class RebalanceEndpoints(SwarmAccess swarm, LoggedLoads loads)
         List<Wire.Service> services = context.Query("services") is { Length: > 0 } names ? [.. names.Split(',').Select(name => Lookup.Service(state, name)).DistinctBy(service => service.Id)]
             : [.. state.Services.Values.Where(service => service.Spec.Replicated is { Replicas: > 0 })];
         var used = await loads.UsageAsync(swarm.Manager.Store, context.Aborted);
-        var moves = RebalancePlan.Of(state, services, used).Select(move => new MoveRow(move.Task.ServiceId, $"{move.Task.Spec.ServiceAnnotations.Name}.{move.Task.Slot}", move.From, move.To, move.Why));
+        var moves = RebalancePlan.Of(state, services, used).Select(MoveRow.Of);
         var stays = services.Select(service => new StayRow(service.Spec.Annotations.Name, Movability.Obstacle(state, service) ?? "")).Where(stay => stay.Why.Length > 0).OrderBy(stay => stay.Service, StringComparer.Ordinal);
         await context.WriteJsonAsync(new([.. moves], [.. stays], used.Count > 0), RebalanceJson.Default.RebalanceReport);
+    }
+
+    /// <summary>It changes nothing. It is a POST because the nodes may be too many for a URL.</summary>
+    private async Task PlanConsolidationAsync(ApiContext context)
+    {
+        var request = await context.ReadJsonAsync(RebalanceJson.Default.ConsolidationRequest);
+        if (request is not { NodeIds: not null, Headroom: >= 0 and < 100 })
+            throw new ApiException(400, "specify nodeIds, and a headroom from 0 to 99");
+        var used = await loads.UsageAsync(swarm.Manager.Store, context.Aborted);
+        var plan = ConsolidationPlan.Of(swarm.Read(context, state => state.Clone()), request, used);
+        await context.WriteJsonAsync(plan.Rows, RebalanceJson.Default.IReadOnlyListConsolidationRow);
     }
 
     private async Task BeginAsync(ApiContext context)

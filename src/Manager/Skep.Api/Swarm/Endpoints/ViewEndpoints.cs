@@ -85,8 +85,9 @@ internal sealed class ViewEndpoints : IDisposable
             throw Rights.Refusal(context.Asker, "that role sees only that project");
         // Who asks why has often just changed something.
         var picture = await FreshAsync(context);
+        var space = permit.IsConfined ? permit.Namespace : null;
         var decided =
-            _swarm.Read(context, state => Automation.AutomationWords.Of(state, service.Id, task, _time.GetUtcNow()));
+            _swarm.Read(context, state => Automation.AutomationWords.Of(state, service.Id, task, _time.GetUtcNow(), space));
         var problems = Advice.For(permit, [.. picture.Why(service.Id, task).Concat(decided).Select(problem =>
             permit.Project.Length == 0 || problem.Subject.Id == service.Id ? problem : problem with { LogOf = null })]);
         return ReadsLogs(context) ? await _words.AddToAsync(problems, Listening, context.Aborted) : problems;

@@ -87,7 +87,9 @@ internal sealed class StatePicture : ClusterPicture
             : [];
 
     protected override IEnumerable<Problem> PlacementOf(string serviceId) =>
-        _state.Services.TryGetValue(serviceId, out var service) ? AffinityProblems.Of(_state, service) : [];
+        _state.Services.TryGetValue(serviceId, out var service)
+            ? AffinityProblems.Of(_state, service).Concat(PriorityStatus.Of(_state, service))
+            : [];
 
     /// <summary>How many addresses of each network are taken: <see cref="AddressUse.Count"/>, or an earlier count.</summary>
     public Func<ClusterState, IReadOnlyDictionary<string, long>> AddressesInUse { get; init; } = AddressUse.Count;

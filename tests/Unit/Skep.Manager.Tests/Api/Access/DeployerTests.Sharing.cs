@@ -12,6 +12,17 @@ public sealed partial class DeployerTests
     private const string HostPort =
         """ "EndpointSpec":{"Ports":[{"PublishMode":"host","PublishedPort":80,"TargetPort":80}]},""";
 
+    [Fact]
+    public async Task Its_priorities_are_capped_at_the_highest_that_an_admin_has_given_the_project()
+    {
+        static string With(string name, int priority) => Labelled(Service("shop", name), $"\"skep.priority\":\"{priority}\"");
+        await ExpectAsync("", "services/create", With("batch", -5));
+        await ExpectAsync("the priority 1 is above the project's cap of 0", "services/create", With("api", 1));
+        await As("admin").PostAsync(await UpdatePathAsync("shop_web"), With("web", 50));
+        await ExpectAsync("", "services/create", With("api", 30));
+        await ExpectAsync("the priority 51 is above the project's cap of 50", await UpdatePathAsync("shop_web"), With("web", 51));
+    }
+
     [Theory]
     [InlineData(""" "Sysctls":{"net.core.somaxconn":"9","net/ipv4/ip_forward":"1","kernel.shmmax":"9"} """, "a", "")]
     [InlineData(""" "Sysctls":{"vm.max_map_count":"9"} """, "a", "the sysctl vm.max_map_count")]

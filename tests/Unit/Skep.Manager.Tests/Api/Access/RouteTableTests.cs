@@ -46,6 +46,7 @@ public sealed class RouteTableTests
         PUT /skep/registry                  A  -  -  -     A  A  -  -
         DELETE /skep/registry               A  -  -  -     A  A  -  -
         POST /skep/rebalance                A  A  -  -     N  N  -  -
+        POST /skep/rebalance/consolidation  A  -  -  -     -  -  -  -
         GET /skep/errands                   A  A  A  A     N  N  N  N
         GET /skep/view                      A  A  A  A     N  N  N  N
         GET /skep/view/applications         A  A  A  A     N  N  N  N
