@@ -13,6 +13,7 @@ internal static class Simulate
 
           ./test simulate --seeds N --minutes M [--seed S] [--managers K] [--trace FILE] [--json]
           ./test simulate deployments --help      the simulation of an application's deployments
+          ./test simulate day [SEED]              machine-hours of node autoscaling over a day
 
           --seeds N      so many seeds at most (default 100)
           --minutes M    so many minutes of real time at most (default 10)

@@ -15,7 +15,7 @@ internal static class SimulateDay
         var isViolated = false;
         foreach (var (consolidates, packs) in ((bool, bool)[])[(false, false), (false, true), (true, false), (true, true)])
         {
-            var day = new AutoscaledDay(seed) { Consolidates = consolidates, Packs = packs }.Run();
+            var day = new AutoscaledDay(seed, TimeSpan.FromDays(1), consolidates, packs).Run();
             Console.WriteLine(FormattableString.Invariant(
                 $"{consolidates,-12} {packs,-8} {day.MachineHours,13:0.0} {day.IdealHours,7:0.0} {day.Excess * 100,5:+0;-0} % ")
                 + $"{day.Bought,7} {day.Destroyed,10} {day.Moves,6}");
