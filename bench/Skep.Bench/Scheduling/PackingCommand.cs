@@ -13,7 +13,10 @@ internal static class PackingCommand
         var nodes = new Argument<FileInfo>("nodes") { Description = "CSV with a header: name, millicores, MiB" }.AcceptExistingOnly();
         var pods = new Argument<FileInfo>("pods") { Description = "CSV of the same form" }.AcceptExistingOnly();
         var spread = new Option<bool>("--spread") { Description = "without packing" };
-        var command = new Command("packing", "Prints the nodes in use and the tasks left pending, for bench/packing.") { nodes, pods, spread };
+        var command = new Command("packing", "Prints the nodes in use and the tasks left pending, for bench/packing.")
+        {
+            nodes, pods, spread,
+        };
         command.SetAction(parsed => Run(Read(parsed.GetValue(nodes)!), Read(parsed.GetValue(pods)!), !parsed.GetValue(spread)));
         return command;
     }

@@ -66,7 +66,8 @@ internal sealed record SchedulingCase(int Nodes, int Tasks, bool Constrained, bo
         for (var i = 0; i < (OneOff ? Tasks : 1); i++)
         {
             var reserved = new Wire.Resources { NanoCpus = (1 + (i % 2)) * 3_000_000, MemoryBytes = (1 + (i / 2 % 2)) * (3L << 20) };
-            var service = cluster.AddService($"service{i}", spec => spec.Task.Resources = Reserves ? new() { Reservations = reserved } : null);
+            var service = cluster.AddService($"service{i}",
+                spec => spec.Task.Resources = Reserves ? new() { Reservations = reserved } : null);
             cluster.AddPendingTasks(service, OneOff ? 1 : Tasks, network);
         }
         return cluster.State;

@@ -14,7 +14,10 @@ internal static class SchedulingCommand
         var rounds = new Option<int>("--rounds") { Description = "rounds of each case after one that warms up; the median counts", DefaultValueFactory = _ => 3 };
         var results = new Option<FileInfo?>("--results") { Description = "append a JSON line for each case, for bench/compare" };
         var packing = new Option<bool>("--packing") { Description = "give the tasks reservations, and compare packing with spreading" };
-        var command = new Command("scheduling", "Scheduler alone: the cases of SwarmKit's benchmark on Skep's SchedulingRule and loop.") { names, nodes, tasks, rounds, results, packing };
+        var command = new Command("scheduling", "Scheduler alone: the cases of SwarmKit's benchmark on Skep's SchedulingRule and loop.")
+        {
+            names, nodes, tasks, rounds, results, packing,
+        };
         command.SetAction(parsed =>
         {
             var wanted = parsed.GetValue(names)!;

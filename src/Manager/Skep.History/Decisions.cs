@@ -15,7 +15,8 @@ public static class Decisions
             if (decision.Other.Length > 0)
                 entry = entry with { Node = decision.From, Other = decision.Other, Why = $"{decision.Other} {decision.Why}" };
             var to = decision.To.Length > 0 ? decision.To : null;
-            yield return decision.Slot == 0 ? entry : entry with { Kind = "task", Name = $"{name}.{decision.Slot}", Node = decision.From, To = to };
+            yield return decision.Slot == 0 ? entry
+                : entry with { Kind = "task", Name = $"{name}.{decision.Slot}", Node = decision.From, To = to };
         }
     }
 

@@ -15,8 +15,8 @@ public static partial class ClusterFile
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
-        "packing", "wireguard", "firewall", "allow", "allow-untrusted", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
-        "managers", "workers", "machines", "namespaces", "addons", "hosts"];
+        "packing", "wireguard", "firewall", "allow", "allow-untrusted", "open-ports", "encrypt-overlays", "private-network",
+        EngineSource.Key, "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
     private static readonly string[] HostKeys =
         ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey];

@@ -19,7 +19,8 @@ internal sealed class PlacementClient(World world)
         && state.Nodes.Values
             .Where(node => state.IsNodeFor(service.Spec.Annotations, node) && node.Spec.Availability == Availability.Active)
             .All(node => node.Description.Resources.NanoCpus - FillerCpus < state.Tasks.OnNode(node.Id)
-                .Where(task => task is { IsWanted: true, IsTerminal: false }).Sum(task => task.Spec.Spec.Resources?.Reservations?.NanoCpus));
+                .Where(task => task is { IsWanted: true, IsTerminal: false })
+                .Sum(task => task.Spec.Spec.Resources?.Reservations?.NanoCpus));
 
     public Task RunAsync() => RandomRequests.RunAsync(world, Number, "placement", _random, Next);
 

@@ -26,7 +26,7 @@ public sealed class ConsolidationTests
     {
         var day = new AutoscaledDay(seed: 1, s_shortDay, consolidates: true, packs).Run();
         Assert.Null(day.Failure);
-        Assert.InRange(day.Excess, -0.2, 0.15);
+        Assert.All([day.Excess, day.FallingExcess], excess => Assert.InRange(excess, -0.2, 0.15));
         Assert.InRange(day.Destroyed, day.Bought - 1, day.Bought);
         Assert.NotEqual(0, day.Moves);
     }
@@ -96,10 +96,13 @@ public sealed class ConsolidationTests
         Assert.Equal(("w1 w2 w3 w4", 0), (Machines, Marked.Count));
     });
 
-    [Fact]
-    public void A_machine_with_the_volume_of_a_stopped_service_stays_and_another_one_goes() => Tell(async () =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_machine_with_the_volume_of_a_stopped_service_stays_active_and_another_one_goes(bool isMarked) => Tell(async () =>
     {
         await GrowAndShrinkAsync(_cluster, replicas: 4);
+        await UntilAsync(() => !isMarked || Marked.Count == 2);
         await _cluster.Datacenter.Api.SendAsync(new("POST", "/services/create", """
             {
               "Name": "db",
@@ -109,8 +112,8 @@ public sealed class ConsolidationTests
             """));
         _cluster.Cluster.Hosts.Single(host => host.Name == "w4").EnsureVolume("data").Writes.Add("rows");
         await _cluster.Loop.Delay(TimeSpan.FromMinutes(15));
-        Assert.Equal("w1 w2 w4", Machines);
-        Assert.Contains(_cluster.Cluster.Containers, container => container is { IsRunning: true, Host.Name: "w4" });
+        Assert.Equal(("w1 w2 w4", 0), (Machines, Marked.Count));
+        Assert.Equal(!isMarked, _cluster.Cluster.Containers.Exists(container => container is { IsRunning: true, Host.Name: "w4" }));
     });
 
     /// <summary>Leaves four machines, each with some of the replicas.</summary>

@@ -32,9 +32,13 @@ internal sealed class ProjectFolders
         _uses = (
             from service in project.Services
             from mounted in service.Value.Volumes ?? []
-            where mounted.Type == "bind" && (IsInProject(mounted.Source) || files.IsBeside(mounted.Source))
+            where mounted.Type == "bind"
             let adopted = state.FindFromCompose(service.Key, mounted.Target, DataKind.BindMount)
-            select new Use(service.Key, service.Value, mounted, state.Last(ClusterName.Of(project.Name, service.Key)), adopted?.Source))
+            let use = new Use(service.Key, service.Value, mounted, state.Last(ClusterName.Of(project.Name, service.Key)), adopted?.Source)
+            // Compose leaves .. in an absolute path. Release 0.3.0 ignored it, and the volumes that it made for that stay.
+            let path = use.LastMount is { Type: "volume" } ? mounted.Source : Path.GetFullPath(mounted.Source, files.Folder)
+            where IsInProject(path) || files.IsBeside(path)
+            select use)
             .ToLookup(use => use.Mounted.Source);
         _volumes = new(project, _uses.Select(uses => NameOf(uses.Key)), state);
         _declared = Declared(findings);

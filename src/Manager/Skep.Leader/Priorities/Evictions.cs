@@ -35,7 +35,8 @@ internal sealed class Evictions(Turn turn, RestartSupervisor restarts, TaskRecor
         var (own, others) = (ServicePriority.Of(turn.State, task), ServicePriority.Of(turn.State, other));
         var decision = edit.Tell(what, string.Create(CultureInfo.InvariantCulture,
             $"has a {(others > own ? "higher" : "lower")} priority ({others} against {own})"));
-        (decision.From, decision.Other) = (Movability.NameOf(turn.State, nodeId), turn.State.Services[other.ServiceId].Spec.Annotations.Name);
+        decision.From = Movability.NameOf(turn.State, nodeId);
+        decision.Other = turn.State.Services[other.ServiceId].Spec.Annotations.Name;
         return decision;
     }
 }

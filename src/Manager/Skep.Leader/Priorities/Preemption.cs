@@ -23,8 +23,8 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A search in vain is repeated so seldom that it takes about 1 % of the leader's time.</summary>
-    private static readonly TimeSpan RestPerRead = TimeSpan.FromMicroseconds(100);
+    /// <summary>Searches in vain are repeated so seldom that together they take a few percent of the leader's time.</summary>
+    private static readonly TimeSpan RestPerRead = TimeSpan.FromMicroseconds(20);
 
     private readonly Dictionary<Waiter, Contender> _contenders = [];
     private readonly Dictionary<NodeLoad, List<Contender>> _claims = [];
@@ -59,12 +59,13 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
     /// <param name="count">The number of tasks that wait.</param>
     /// <returns>The number of nodes and tasks that were read, and whether more can be done at once.</returns>
     public (int Reads, bool HasMore) MakeRoom(
-        Turn turn, Waiter waiter, TaskRecord sample, int count, NodeFilters filters, ServiceAffinity? affinity, IReadOnlyList<NodeLoad> nodes)
+        Turn turn, Waiter waiter, TaskRecord sample, int count, NodeFilters filters, ServiceAffinity? affinity,
+        IReadOnlyList<NodeLoad> nodes)
     {
         if (!_contenders.TryGetValue(waiter, out var contender))
             _contenders[waiter] = contender = new(sample, filters);
         var (former, search) = (DropClaims(contender), new VictimSearch(turn, sample, filters, affinity));
-        (contender.Filters, contender.RetryAt) = (filters, turn.Now + RetryInterval);
+        contender.Filters = filters;
         foreach (var node in former)
         {
             if (contender.Claims.Count < count && search.WillFit(node, ClaimsBefore(contender, node)))
@@ -74,9 +75,11 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
         if (contender.Claims.Count < count && (count - contender.Claims.Count > contender.Unserved || turn.Now >= contender.SearchAt))
         {
             hasMore = !Search(turn, contender, count, search, affinity, nodes);
-            contender.SearchAt = hasMore ? turn.Now : turn.Now + (search.Reads * RestPerRead);
+            contender.SearchAt = hasMore ? turn.Now : turn.Now + (RestPerRead * search.Reads * _contenders.Count);
         }
         contender.Unserved = count - contender.Claims.Count;
+        var soon = turn.Now + RetryInterval;
+        contender.RetryAt = contender.Claims.Count == 0 && contender.SearchAt > soon ? contender.SearchAt : soon;
         former.ForEach(UpdateHold);
         return (search.Reads, hasMore);
     }
@@ -104,12 +107,14 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
         {
             if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not { } victims)
                 return;
-            var replicas = node.TasksOf(contender.Sample.ServiceId) + (_claims.GetValueOrDefault(node)?.Count(one => one == contender) ?? 0);
+            var claims = _claims.GetValueOrDefault(node)?.Count(one => one == contender) ?? 0;
+            var replicas = node.TasksOf(contender.Sample.ServiceId) + claims;
             options.Enqueue(node, (victims.Count, victims.Count == 0 ? 0 : victims.Max(search.PriorityOf), replicas, index));
         }
         for (var i = 0; i < nodes.Count; i++)
             Consider(nodes[i], i);
-        var (evictions, limit) = (new Evictions(turn, restarts, contender.Sample), Math.Min(count, contender.Claims.Count + MaxClaimsAtOnce));
+        var evictions = new Evictions(turn, restarts, contender.Sample);
+        var limit = Math.Min(count, contender.Claims.Count + MaxClaimsAtOnce);
         while (contender.Claims.Count < limit && !turn.IsExhausted(forSmall: true) && options.TryDequeue(out var node, out var rank))
         {
             // An affinity rule may exclude the node by now.

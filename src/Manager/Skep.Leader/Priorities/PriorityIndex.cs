@@ -16,7 +16,7 @@ internal sealed class PriorityIndex
         return index;
     }
 
-    /// <returns>Whether a priority has changed.</returns>
+    /// <returns>Whether the priority of existing tasks has changed.</returns>
     public bool Update(Wire.Service? old, Wire.Service? service)
     {
         var (before, after) = (ServicePriority.Of(old?.Spec?.Annotations), ServicePriority.Of(service?.Spec?.Annotations));
@@ -24,7 +24,7 @@ internal sealed class PriorityIndex
             return false;
         Count(before, -1);
         Count(after, 1);
-        return true;
+        return old is not null && service is not null;
     }
 
     private void Count(int priority, int sign)

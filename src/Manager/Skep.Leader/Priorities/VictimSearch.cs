@@ -72,8 +72,8 @@ internal sealed class VictimSearch(Turn turn, TaskRecord waiting, NodeFilters fi
         return load;
     }
 
-    private bool IsStopping(TaskRecord task) => !task.IsWanted
-        && turn.Now - task.UpdatedAt < StopMargin + (ServiceDefaults.Positive(task.Spec.Spec.Container?.StopGracePeriod) ?? DefaultStopPeriod);
+    private bool IsStopping(TaskRecord task) => !task.IsWanted && turn.Now - task.UpdatedAt
+        < StopMargin + (ServiceDefaults.Positive(task.Spec.Spec.Container?.StopGracePeriod) ?? DefaultStopPeriod);
 
     private bool MayEvict(TaskRecord task)
     {

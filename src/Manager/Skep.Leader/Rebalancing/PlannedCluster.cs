@@ -73,7 +73,8 @@ internal sealed class PlannedCluster
     /// <summary>Moves all of these tasks, each to the node that the scheduler would choose, or moves none.</summary>
     /// <param name="choicesOf">Some of <see cref="SuitableFor"/>.</param>
     /// <returns>A task that found no node; null if all have moved.</returns>
-    public TaskRecord? MoveAll(WeighedNode from, List<TaskRecord> tasks, string why, Func<ServiceSpread, IEnumerable<WeighedNode>> choicesOf)
+    public TaskRecord? MoveAll(
+        WeighedNode from, List<TaskRecord> tasks, string why, Func<ServiceSpread, IEnumerable<WeighedNode>> choicesOf)
     {
         var before = _moves.Count;
         // The largest are the hardest to place.

@@ -30,9 +30,10 @@ public sealed class RebalancePlan
     {
         var plan = new RebalancePlan(new(state, services, used, mayMove ?? (_ => true), mayGet ?? ((_, _) => true)));
         // The service that has a rule moves, rather than the one that it names.
-        foreach (var service in plan._cluster.Services.Values.OrderBy(service => service.Affinity?.Links.Any(service.Affinity.IsOwn) != true))
+        var movable = plan._cluster.Services.Values;
+        foreach (var service in movable.OrderBy(service => service.Affinity?.Links.Any(service.Affinity.IsOwn) != true))
             plan.FollowAffinity(service);
-        foreach (var service in plan._cluster.Services.Values)
+        foreach (var service in movable)
             plan.Spread(service);
         if (Wire.AutomationLabels.IsPacking(state.Cluster))
             plan.Pack();
@@ -64,7 +65,8 @@ public sealed class RebalancePlan
                 continue;
             }
             var isForData = better with { Remote = cost.Remote } == cost;
-            _cluster.Move(task, from, to, isForData ? $"{to.Name} is in the site of its data" : $"{to.Name} meets its affinity rules better");
+            _cluster.Move(task, from, to,
+                isForData ? $"{to.Name} is in the site of its data" : $"{to.Name} meets its affinity rules better");
             moves++;
         }
     }
@@ -141,7 +143,8 @@ public sealed class RebalancePlan
         var misses = 0;
         foreach (var to in _cluster.Targets.TakeWhile(node => node.Load < from.CertainLoad))
         {
-            if (to.LoadWith(task) < from.CertainLoad && service.Gain(from, to) >= 0 && _cluster.Takes(to, service) && service.Allows(from, to))
+            if (to.LoadWith(task) < from.CertainLoad && service.Gain(from, to) >= 0
+                && _cluster.Takes(to, service) && service.Allows(from, to))
                 return to;
             misses++;
         }

@@ -311,6 +311,7 @@ public sealed class SchedulingRule : IIndexingRule
     private void QueueByPriority()
     {
         _prioritiesChanged = false;
+        _preemption.Clear();
         _queue.Clear();
         foreach (var group in _groups.Values)
         {

@@ -4,7 +4,7 @@ using Skep.Operations.Clusters;
 
 namespace Skep.Operations.Autoscaling;
 
-/// <summary>The dry run of node autoscaling: which machines would be emptied if the load stayed as it is, and why the others stay.</summary>
+/// <summary>The dry run of node autoscaling: which machines would be emptied at this load, and why the others stay.</summary>
 public static class ConsolidationPreview
 {
     /// <returns>A row for each machine beyond the count of a group that consolidates.</returns>

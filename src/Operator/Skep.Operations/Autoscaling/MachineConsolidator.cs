@@ -16,7 +16,8 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
     /// <summary>A host that has data is asked again after this time.</summary>
     private static readonly TimeSpan DataRest = TimeSpan.FromMinutes(30);
 
-    private readonly Dictionary<string, SpareCapacity> _spare = spec.Groups.ToDictionary(group => group.Name, group => new SpareCapacity(group));
+    private readonly Dictionary<string, SpareCapacity> _spare =
+        spec.Groups.ToDictionary(group => group.Name, group => new SpareCapacity(group));
     private readonly Dictionary<string, (string Why, TimeSpan At)> _withData = [];
 
     private ClusterMachines Machines => hosts.Machines!;
@@ -40,8 +41,10 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
                 isGivenBack = true;
             }
             var due = _spare[group.Name].Due(machines, now);
+            // Data may also have come since a node was marked. The next step then gives it back.
+            List<SpareMachine> toAsk = [.. due, .. machines.Where(one => NodeScaler.IsEmptying(one.Node) && demand.IsEmpty(one.Node))];
             // The plan for the others has counted on the removal of a machine that turns out to have data.
-            foreach (var machine in due.Count == 0 || await FindDataAsync(link.Api, due, now, cancellation) ? [] : due)
+            foreach (var machine in toAsk.Count == 0 || await FindDataAsync(link.Api, toAsk, now, cancellation) ? [] : due)
             {
                 await EmptyAsync(link, machine, group, cancellation);
                 _spare[group.Name].Take();
@@ -107,7 +110,8 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
         }
         catch (DockerException e) when (e.IsNotFound)
         {
-            throw new CommandException("consolidate needs Skep's managers, of version 0.4.0 or later. Remove the key, or run: skep upgrade");
+            throw new CommandException(
+                "consolidate needs Skep's managers, of version 0.4.0 or later. Remove the key, or run: skep upgrade");
         }
     }
 

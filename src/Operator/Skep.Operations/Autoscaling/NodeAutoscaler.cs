@@ -41,7 +41,8 @@ public sealed class NodeAutoscaler(OperationContext context, HostRequest options
         foreach (var group in spec.Groups.Where(group => group.Grows))
             context.Report(
                 $"{group.Name}: {group.Count} to {group.Most} machines. " + (group.Headroom is { } headroom
-                    ? $"Those beyond {group.Count} are emptied and destroyed if the other nodes keep {headroom}% free, unless they have data."
+                    ? $"Those beyond {group.Count} are emptied and destroyed if the other nodes keep {headroom}% free, "
+                        + "unless they have data."
                     : $"Idle machines beyond {group.Count} are destroyed, unless they have data."));
         context.Confirm();
         var consolidator = new MachineConsolidator(spec, hosts, Log);

@@ -38,7 +38,7 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
             var waiting = all.FindAll(task => waited.Contains(task.ID) && !_hopeless.Contains((group.Name, task.ID)));
             var empty = _emptySince.Keys.Where(group.Has).ToList();
             var extras = group.ExtrasOf(machines).ToHashSet();
-            if (empty.FindLast(machine => extras.Contains(machine) && demand.NodeOf(machine) is { } node && IsEmptying(node)) is { } emptied)
+            if (empty.Where(extras.Contains).LastOrDefault(name => demand.NodeOf(name) is { } node && IsEmptying(node)) is { } emptied)
                 return new(group, [], emptied, "the other nodes have room for its load");
             // With consolidation, a working node goes only if the others have headroom without it.
             if (group.Headroom is not null)

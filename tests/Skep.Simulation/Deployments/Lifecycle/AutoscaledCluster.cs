@@ -84,7 +84,8 @@ internal sealed class AutoscaledCluster
     public async Task<IReadOnlyList<ConsolidationRow>> DryRunAsync()
     {
         IReadOnlyList<ConsolidationRow> rows = [];
-        await RunAsync(async context => rows = await ConsolidationPreview.RunAsync(context, Options, ClusterFile.Open(Options.File), default));
+        await RunAsync(async context =>
+            rows = await ConsolidationPreview.RunAsync(context, Options, ClusterFile.Open(Options.File), default));
         return rows;
     }
 
@@ -137,8 +138,8 @@ internal sealed class AutoscaledCluster
               consolidate: {Consolidates}
 
             """);
-        await RunAsync(async context =>
-            (await ApplyOperation.RunAsync(context, ApplyRequest.Of(Options, ClusterFile.Open(Options.File), []), default)).ThrowIfFailed());
+        var request = ApplyRequest.Of(Options, ClusterFile.Open(Options.File), []);
+        await RunAsync(async context => (await ApplyOperation.RunAsync(context, request, default)).ThrowIfFailed());
     }
 
     private sealed class NoAgents : ILoadSource

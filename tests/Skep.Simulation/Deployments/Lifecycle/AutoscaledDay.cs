@@ -7,6 +7,9 @@ namespace Skep.Simulation.Deployments.Lifecycle;
 internal sealed record DayResult(Violation? Failure, double MachineHours, double IdealHours, int Bought, int Destroyed, int Moves)
 {
     public double Excess => (MachineHours / IdealHours) - 1;
+
+    /// <summary>That of the second half. In the first, machines are bought only when all are full, which beats the ideal.</summary>
+    public double FallingExcess { get; init; }
 }
 
 /// <summary>
@@ -28,6 +31,7 @@ internal sealed class AutoscaledDay(int seed, TimeSpan length, bool consolidates
         new(seed) { Idle = TimeSpan.FromMinutes(10) * length.TotalDays, Consolidates = consolidates, Packs = packs };
 
     private double _machineHours, _idealHours;
+    private (double Machine, double Ideal) _hoursAtNoon;
     private int _bought, _destroyed, _moves;
 
     private EventLoop Loop => _cluster.Loop;
@@ -36,7 +40,10 @@ internal sealed class AutoscaledDay(int seed, TimeSpan length, bool consolidates
     {
         _cluster.Cluster.Manager.Store.Subscribe(changes => _moves += changes.OfType<State.ServiceChange>().Sum(MovesIn));
         var failure = _cluster.Run(2 * length, LiveAsync);
-        return new(failure, _machineHours, _idealHours, _bought, _destroyed, _moves);
+        return new(failure, _machineHours, _idealHours, _bought, _destroyed, _moves)
+        {
+            FallingExcess = ((_machineHours - _hoursAtNoon.Machine) / (_idealHours - _hoursAtNoon.Ideal)) - 1,
+        };
     }
 
     private static int MovesIn(State.ServiceChange change) =>
@@ -50,6 +57,8 @@ internal sealed class AutoscaledDay(int seed, TimeSpan length, bool consolidates
         Loop.Start(MeasureAsync);
         for (var step = 0; step < Rescales; step++)
         {
+            if (step == Rescales / 2)
+                _hoursAtNoon = (_machineHours, _idealHours);
             var noise = 1 + (0.06 * (_cluster.Cluster.Random.NextDouble() - 0.5));
             await ScaleAsync((2 - Math.Cos(2 * Math.PI * step / Rescales)) * noise);
             await Loop.Delay(length / Rescales);

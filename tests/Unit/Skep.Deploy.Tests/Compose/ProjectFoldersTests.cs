@@ -34,6 +34,17 @@ public sealed class ProjectFoldersTests
     }
 
     [Fact]
+    public void An_absolute_path_that_leaves_the_project_is_the_nodes_unless_it_has_become_a_volume()
+    {
+        const string Web = """
+            "web": { "image": "web:1", "volumes": [{ "type": "bind", "source": "/srv/shop/../../mnt/media", "target": "/m" }] }
+            """;
+        Assert.Equal(["bind /srv/shop/../../mnt/media /m"], MountsOf(_project.Translate(Web).Services[0]));
+        Run("""{ "Mounts": [{ "Type": "volume", "Source": "shop__mnt-media", "Target": "/m" }] }""");
+        Assert.StartsWith("volume shop_", Assert.Single(MountsOf(_project.Translate(Web).Services[0])), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_empty_writable_file_is_refused_unless_it_is_deployed_already()
     {
         var finding = Assert.Single(_project.Add("app.db", "").Translate(Service("web", "app.db:/app.db")).Findings);

@@ -139,7 +139,8 @@ public sealed class AnyManagerTests : IDisposable
                 await Task.Delay(Timeout.Infinite, cancellationToken);
             if (address.AbsolutePath == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
-            var answer = new HttpResponseMessage { Content = new StringContent(IsOldWorker ? "This node is not a swarm manager." : address.Host) };
+            var text = IsOldWorker ? "This node is not a swarm manager." : address.Host;
+            var answer = new HttpResponseMessage { Content = new StringContent(text) };
             if (IsUnavailable || (IsOldWorker && address.AbsolutePath != "/_ping"))
                 answer.StatusCode = System.Net.HttpStatusCode.ServiceUnavailable;
             if (LacksLeader)

@@ -106,5 +106,6 @@ public sealed class ConsolidationTests
         });
     }
 
-    private ConsolidationPlan Plan(string nodes, int headroom) => ConsolidationPlan.Of(_cluster.State, new(nodes.Split(' '), headroom), _cluster.Used);
+    private ConsolidationPlan Plan(string nodes, int headroom) =>
+        ConsolidationPlan.Of(_cluster.State, new(nodes.Split(' '), headroom), _cluster.Used);
 }

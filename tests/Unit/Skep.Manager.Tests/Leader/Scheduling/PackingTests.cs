@@ -168,5 +168,7 @@ public sealed class PackingTests
     private IReadOnlyList<PlannedMove> Plan() => RebalancePlan.Of(_cluster.State, _cluster.State.Services.Values, _cluster.Used);
 
     private List<int> CountsOfNodes() =>
-        [.. _cluster.State.Tasks.All.Where(task => task.IsWanted).CountBy(task => task.NodeId).Select(node => node.Value).OrderDescending()];
+    [
+        .. _cluster.State.Tasks.All.Where(task => task.IsWanted).CountBy(task => task.NodeId).Select(node => node.Value).OrderDescending(),
+    ];
 }

@@ -113,7 +113,8 @@ public sealed class PriorityTests
                 case "once": spec.Task.Restart = new() { Condition = Wire.RestartPolicy.Types.RestartCondition.None }; break;
             }
         });
-        _cluster.Start("shop", 1, cpus: 2, priority: 10, change: spec => spec.Labelled(kind == "required" ? "skep.affinity.require=other" : "a=b"));
+        _cluster.Start("shop", 1, cpus: 2, priority: 10,
+            change: spec => spec.Labelled(kind == "required" ? "skep.affinity.require=other" : "a=b"));
         Loop.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(1, Running(other));
         Assert.Empty(Evicted());
@@ -263,7 +264,8 @@ public sealed class PriorityTests
                 cluster.Loop.Advance(TimeSpan.FromSeconds(1));
                 foreach (var task in cluster.State.Tasks.All.Where(task => task is { IsWanted: false, IsTerminal: false }).ToList())
                 {
-                    if (!cluster.Loop.Engines.Dead.Contains(task.NodeId) && random.Next(10) < (cluster.Loop.Now - task.UpdatedAt).TotalSeconds)
+                    if (!cluster.Loop.Engines.Dead.Contains(task.NodeId)
+                        && random.Next(10) < (cluster.Loop.Now - task.UpdatedAt).TotalSeconds)
                         cluster.Loop.Engines.End(task.Id, Wire.TaskState.Shutdown);
                 }
                 Assert.True(second < 15 || cluster.Loop.RunningTasksOf(shop).Count == 6, $"seed {seed}: the shop waits");

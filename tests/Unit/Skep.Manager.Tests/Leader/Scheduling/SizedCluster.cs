@@ -41,7 +41,8 @@ internal sealed class SizedCluster(int budget = Skep.Leader.SwarmLoop.DefaultBud
     }
 
     /// <summary>Creates a service, without waiting for its tasks.</summary>
-    public string Create(string name, int replicas, double cpus, double gibibytes = 0, int priority = 0, Action<Wire.ServiceSpec>? change = null) =>
+    public string Create(
+        string name, int replicas, double cpus, double gibibytes = 0, int priority = 0, Action<Wire.ServiceSpec>? change = null) =>
         Loop.CreateService(Specs.Replicated(name, (ulong)replicas, spec =>
         {
             spec.Task.Resources = new() { Reservations = Size(cpus, gibibytes) };
@@ -50,7 +51,8 @@ internal sealed class SizedCluster(int budget = Skep.Leader.SwarmLoop.DefaultBud
             change?.Invoke(spec);
         }));
 
-    public string Start(string name, int replicas, double cpus, double gibibytes = 0, int priority = 0, Action<Wire.ServiceSpec>? change = null)
+    public string Start(
+        string name, int replicas, double cpus, double gibibytes = 0, int priority = 0, Action<Wire.ServiceSpec>? change = null)
     {
         var id = Create(name, replicas, cpus, gibibytes, priority, change);
         Loop.Settle();
