@@ -341,7 +341,7 @@ public static partial class ClusterFile
         if (reader.Text(given) is not [.. var digits, '%']
             || !int.TryParse(digits.TrimEnd(), NumberStyles.None, CultureInfo.InvariantCulture, out var percent) || percent > 90)
         {
-            throw reader.Wrong(given, "headroom must be a percentage from 0% to 90%, such as 20%");
+            throw reader.Wrong(given, "headroom must be a whole percentage from 0% to 90%, such as 20%");
         }
         return consolidates is null ? throw reader.Wrong(given, "headroom needs consolidate: true")
             : consolidates == "true" ? percent : null;

@@ -269,7 +269,8 @@ public static class ClusterPlan
             yield break;
         }
         // A manager that skep drained is used again when a service needs it or there are too few workers, and a node that was drained for work that was cut off in any case.
-        var availability = host.Availability ?? (SpareManagerRule.IsSpare(spec, seen, host, node) ? "drain" : node.Formerly ?? node.Availability);
+        var availability = host.Availability ?? (SpareManagerRule.IsSpare(spec, seen, host, node) ? "drain"
+            : node.Formerly ?? (node.IsEmptying && !spec.Consolidates(host) ? "active" : node.Availability));
         var drained = availability != "drain" || host.Availability is not null ? null : node.Formerly ?? (node.Availability == "drain" ? null : node.Availability);
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])

@@ -109,6 +109,10 @@ public sealed record ClusterSpec
 
     public IEnumerable<HostSpec> Managers => Hosts.Where(host => host.Role == HostRole.Manager);
 
+    /// <summary>Whether node autoscaling may empty this host.</summary>
+    public bool Consolidates(HostSpec host) =>
+        host.Machine is { } machine && Groups.Any(group => group is { Grows: true, Headroom: not null } && group.Has(machine));
+
     /// <summary>The socket at which a manager's Docker API is served.</summary>
     public string ManagerSocket => HasStockManagers ? HostFacts.EngineSocket : HostFacts.SkepSocket;
 }

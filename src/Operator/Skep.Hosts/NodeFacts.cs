@@ -24,6 +24,9 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
         ? Labels.GetValueOrDefault(DrainedLabel)
         : null;
 
+    /// <summary>See <see cref="DockerLabels.Emptying"/>.</summary>
+    public bool IsEmptying => Availability == "pause" && Labels.ContainsKey(DockerLabels.Emptying);
+
     /// <summary>The node's address, as the managers see it.</summary>
     public string Address { get; init; } = "";
 

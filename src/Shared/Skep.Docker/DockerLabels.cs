@@ -49,9 +49,6 @@ public static class DockerLabels
     /// <summary>On a node that autoscaling has paused: the leader moves its tasks away. It ends with the pause.</summary>
     public const string Emptying = "skep.emptying";
 
-    /// <summary>The label skep.priority ranges from minus this to this.</summary>
-    public const int MaxPriority = 1000;
-
     /// <summary>Skep's own, "true" on a service that runs on the nodes of namespaces too.</summary>
     public const string Everywhere = "skep.everywhere";
 

@@ -27,6 +27,9 @@ public enum ObstacleKind
     Untrusted,
 
     Unapproved,
+
+    /// <summary>Only tasks that are stopping hold the room.</summary>
+    Stopping,
 }
 
 /// <summary>A constraint on a label of the node.</summary>

@@ -96,6 +96,8 @@ internal static class WaitingTasks
     /// <summary>A node that can take the task after one command, the least change first. Else the service must ask for less.</summary>
     private static Remedy RemedyFor(ServiceCase about, IReadOnlyList<NodeObstacles> nodes)
     {
+        if (nodes.Any(node => node.Obstacles is [{ Kind: ObstacleKind.Stopping }]))
+            return $"wait for the stopping tasks, which have their stop_grace_period";
         // Such a node is drained until its approval.
         if (nodes.FirstOrDefault(node => node.Obstacles.Select(one => one.Kind).Except([ObstacleKind.Unavailable])
             .SequenceEqual([ObstacleKind.Unapproved])) is { } waiting)

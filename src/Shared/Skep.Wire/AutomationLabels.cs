@@ -15,7 +15,6 @@ public static class AutomationLabels
     /// <summary>Of the cluster: fills nodes instead of spreading tasks.</summary>
     public const string Packing = "skep.packing";
 
-    public const string Priority = "skep.priority";
     public const string Schedule = "skep.schedule";
     public const string Scale = "skep.scale";
     public const string Cronjob = "swarm.cronjob";

@@ -83,6 +83,27 @@ public sealed class ConsolidationTests
     });
 
     [Fact]
+    public void Apply_gives_the_nodes_back_once_their_group_no_longer_consolidates() => Tell(async () =>
+    {
+        using var interruption = new CancellationTokenSource();
+        await GrowAndShrinkAsync(_cluster, replicas: 6, interruption.Token);
+        await UntilAsync(() => Marked.Count == 2);
+        Interrupt(interruption);
+        await _cluster.ApplyAsync(text => text);
+        Assert.Equal(2, Marked.Count);
+        await _cluster.ApplyAsync(text => text.Replace("consolidate: True", "", StringComparison.Ordinal));
+        Assert.Empty(Marked);
+    });
+
+    [Fact]
+    public void No_task_moves_to_a_machine_of_the_same_batch() => Tell(async () =>
+    {
+        await GrowAndShrinkAsync(_cluster, replicas: 4);
+        await _cluster.Loop.Delay(TimeSpan.FromMinutes(10));
+        Assert.Equal(("w1 w2", 16 + 2), (Machines, _cluster.Cluster.Containers.Count));
+    });
+
+    [Fact]
     public void The_dry_run_names_the_moves_and_changes_nothing() => Tell(async () =>
     {
         using var interruption = new CancellationTokenSource();

@@ -12,7 +12,7 @@ internal static class PlanChecks
     private static readonly (string Label, string Key)[] s_automation =
     [
         ("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance"),
-        ("skep.priority", "x-priority"),
+        (Docker.PriorityLabel.Name, "x-priority"),
         // The plan itself follows skep.affinity.data.
         .. new[] { "require", "prefer", "avoid", "forbid" }.Select(kind => ($"skep.affinity.{kind}", "x-affinity")),
     ];
@@ -160,6 +160,8 @@ internal static class PlanChecks
                 place, $"{failures} of its tasks failed in the last {CrashLoopMinutes} minutes. See: skep why {step.Name}", IsRefusal: false);
         if (Backups(step, cluster) is { } backups)
             yield return new($"{place}.x-backup", backups, IsRefusal: false);
+        if (step.IsChange && cluster.HasSkepManagers && Priority(step.Spec, $"{place}.x-priority") is { } priority)
+            yield return priority;
 
         foreach (var (label, key) in s_automation.Where(pair => !cluster.HasSkepManagers && Labels.Has(step.Wanted.Spec.Labels, pair.Label)))
         {
@@ -170,6 +172,14 @@ internal static class PlanChecks
                 + "Remove the key, or switch to Skep's managers: skep cluster adopt", isRefused);
         }
     }
+
+    private static Finding? Priority(ServiceSpec spec, string place) =>
+        Docker.PriorityLabel.Mistake(spec.Labels) is { } mistake ? new(place, mistake, IsRefusal: true)
+        : Docker.PriorityLabel.Of(spec.Labels) is > 0 and var priority
+            ? new(place, spec.TaskTemplate.Resources?.Reservations is null
+                ? "it has no effect, because the service reserves no resources. Set deploy.resources.reservations"
+                : $"if no node has room, its tasks evict those with a priority below {priority}, also of other projects", IsRefusal: false)
+            : null;
 
     private static Finding? Placement(ServiceStep step, DeployPlan plan, ClusterFacts cluster)
     {

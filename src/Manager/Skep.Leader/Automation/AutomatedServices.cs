@@ -30,7 +30,8 @@ public static class AutomatedServices
         {
             RefuseMisspelled(service.Spec, state.Services.GetValueOrDefault(service.Id)?.Spec);
             Movability.Validate(service.Spec);
-            Priorities.ServicePriority.Validate(service.Spec);
+            if (Docker.PriorityLabel.Mistake(service.Spec.Annotations.Labels) is { } mistake)
+                throw new FormatException($"the label {Docker.PriorityLabel.Name} is invalid: {mistake}");
             Docker.AffinityRule.Parse(service.Spec.Annotations.Labels, isGlobal: service.Spec is not { Global: null, GlobalJob: null });
             Schedule.OwnOf(service.Spec);
             ScalePolicy.Of(service.Spec);

@@ -72,8 +72,8 @@ internal static class NamespaceControl
                 "a namespace name must have up to 24 lowercase letters, digits and inner dashes, and cannot be 'common'");
         if (spec.NanoCpus < 0 || spec.MemoryBytes < 0 || spec.Tasks < 0)
             throw Refusals.InvalidArgument("a namespace's limits cannot be negative");
-        if (spec.MaxPriority is < 0 or > Docker.DockerLabels.MaxPriority)
-            throw Refusals.InvalidArgument($"a namespace's highest priority must be from 0 to {Docker.DockerLabels.MaxPriority}");
+        if (spec.MaxPriority is < 0 or > Docker.PriorityLabel.Max)
+            throw Refusals.InvalidArgument($"a namespace's highest priority must be from 0 to {Docker.PriorityLabel.Max}");
         if (spec.Allow.Except(Wire.Reach.All).Any() || spec.Allow.Count > Wire.Reach.All.Count)
             throw Refusals.InvalidArgument($"a namespace can allow only {string.Join(", ", Wire.Reach.All)}");
     }

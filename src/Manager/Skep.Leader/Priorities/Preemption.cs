@@ -27,7 +27,7 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
     private static readonly TimeSpan RestPerRead = TimeSpan.FromMicroseconds(20);
 
     private readonly Dictionary<Waiter, Contender> _contenders = [];
-    private readonly Dictionary<NodeLoad, List<Contender>> _claims = [];
+    private readonly Dictionary<NodeLoad, List<(Contender By, bool IsSoon)>> _claims = [];
 
     public DateTimeOffset? NextDue => _contenders.Count == 0 ? null : _contenders.Values.Min(contender => contender.RetryAt);
 
@@ -69,7 +69,7 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
         foreach (var node in former)
         {
             if (contender.Claims.Count < count && search.WillFit(node, ClaimsBefore(contender, node)))
-                Claim(contender, node, affinity);
+                Claim(contender, node, search, affinity);
         }
         var hasMore = false;
         if (contender.Claims.Count < count && (count - contender.Claims.Count > contender.Unserved || turn.Now >= contender.SearchAt))
@@ -101,15 +101,15 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
     private bool Search(
         Turn turn, Contender contender, int count, VictimSearch search, ServiceAffinity? affinity, IReadOnlyList<NodeLoad> nodes)
     {
-        // The fewest victims, then the least important ones, and then a node with few replicas of the service.
-        var options = new PriorityQueue<NodeLoad, (int Victims, int Priority, int Replicas, int Index)>();
+        // Room that comes soon, the fewest victims, the least important ones, and last a node with few replicas of the service.
+        var options = new PriorityQueue<NodeLoad, (bool IsSlow, int Victims, int Priority, int Replicas, int Index)>();
         void Consider(NodeLoad node, int index)
         {
-            if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not { } victims)
+            if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not var (victims, isSlow))
                 return;
-            var claims = _claims.GetValueOrDefault(node)?.Count(one => one == contender) ?? 0;
+            var claims = _claims.GetValueOrDefault(node)?.Count(claim => claim.By == contender) ?? 0;
             var replicas = node.TasksOf(contender.Sample.ServiceId) + claims;
-            options.Enqueue(node, (victims.Count, victims.Count == 0 ? 0 : victims.Max(search.PriorityOf), replicas, index));
+            options.Enqueue(node, (isSlow, victims.Count, victims.Count == 0 ? 0 : victims.Max(search.PriorityOf), replicas, index));
         }
         for (var i = 0; i < nodes.Count; i++)
             Consider(nodes[i], i);
@@ -118,25 +118,25 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
         while (contender.Claims.Count < limit && !turn.IsExhausted(forSmall: true) && options.TryDequeue(out var node, out var rank))
         {
             // An affinity rule may exclude the node by now.
-            if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not { } victims)
+            if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not var (victims, _))
                 continue;
             victims.ForEach(evictions.Evict);
             Evicted += victims.Count;
-            Claim(contender, node, affinity);
+            Claim(contender, node, search, affinity);
             Consider(node, rank.Index);
         }
         evictions.Save();
         return contender.Claims.Count == count || options.Count == 0;
     }
 
-    private IEnumerable<TaskRecord> ClaimsBefore(Contender contender, NodeLoad node) =>
-        _claims.GetValueOrDefault(node)?.Where(other => other.Priority >= contender.Priority).Select(other => other.Sample) ?? [];
+    private IEnumerable<RoomClaim> ClaimsBefore(Contender contender, NodeLoad node) => _claims.GetValueOrDefault(node)
+        ?.Where(claim => claim.By.Priority >= contender.Priority).Select(claim => new RoomClaim(claim.By.Sample, claim.IsSoon)) ?? [];
 
-    private void Claim(Contender contender, NodeLoad node, ServiceAffinity? affinity)
+    private void Claim(Contender contender, NodeLoad node, VictimSearch search, ServiceAffinity? affinity)
     {
         if (!_claims.TryGetValue(node, out var claims))
             _claims[node] = claims = [];
-        claims.Add(contender);
+        claims.Add((contender, search.WillFitSoon(node, ClaimsBefore(contender, node))));
         contender.Claims.Add(node);
         affinity?.Count(node.Node.Id, 1);
         node.HeldFor = Math.Max(node.HeldFor, contender.Priority);
@@ -148,7 +148,7 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
         contender.Claims.Clear();
         foreach (var node in former)
         {
-            if (_claims[node].Remove(contender) && _claims[node].Count == 0)
+            if (_claims.TryGetValue(node, out var claims) && claims.RemoveAll(claim => claim.By == contender) > 0 && claims.Count == 0)
                 _claims.Remove(node);
         }
         return former;
@@ -157,7 +157,7 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
     private void UpdateHold(NodeLoad node)
     {
         var before = node.HeldFor;
-        node.HeldFor = _claims.GetValueOrDefault(node)?.Max(contender => contender.Priority) ?? int.MinValue;
+        node.HeldFor = _claims.GetValueOrDefault(node)?.Max(claim => claim.By.Priority) ?? int.MinValue;
         if (node.HeldFor < before)
             onReleased(node.Node.Id);
     }

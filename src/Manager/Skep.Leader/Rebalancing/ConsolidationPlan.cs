@@ -100,7 +100,10 @@ public sealed class ConsolidationPlan
             .Concat(_kinds.Where(service => service.Filters.IsSuitable(node.Room))).DistinctBy(service => service.Filters.OfNode)
             .Select(LackOfHeadroom).FirstOrDefault(lack => lack is not null);
         if (obstacle is null && _cluster.MoveAll(node, tasks, $"{node.Name} is underused", OpenNodesFor) is { } stuck)
-            obstacle = $"{NameOf(stuck)} fits on no other node";
+        {
+            var hasRules = _cluster.Services[stuck.ServiceId].Affinity is not null;
+            obstacle = $"{NameOf(stuck)} fits on no other node{(hasRules ? " that suits the affinity rules for it" : "")}";
+        }
         _leaving.Remove(node);
         _loaded -= Math.Sign(tasks.Count);
         if (obstacle is null)
@@ -144,6 +147,8 @@ public sealed class ConsolidationPlan
     {
         if (!_state.Services.TryGetValue(task.ServiceId, out var service))
             return "a container there is attached to an overlay network";
+        if (service.JobStatus is not null)
+            return $"the job {service.Spec.Annotations.Name} is running there";
         var why = Movability.Obstacle(_state, service) ?? (service.Automation is { RebalanceFailure.Length: > 0 } notes
             ? $"{notes.RebalanceFailure}. To try again: skep cluster rebalance {service.Spec.Annotations.Name}"
             : !Movability.MayRunTwice(service) ? "it has one replica and updates stop-first. To move it anyway: x-rebalance: true"

@@ -33,6 +33,18 @@ public sealed class NodeRoom
         var trusted = Array.FindAll(nodes, node => !Docker.NodeTrust.IsUntrusted(node.Node.Spec?.Annotations?.Labels));
         var isForTrusted = !filters.OfNode.AllowsUntrusted
             && trusted.Any(node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)));
-        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, filters.ObstaclesOn(node)))];
+        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, ObstaclesOn(node, filters)))];
+    }
+
+    /// <summary>Nobody needs advice about room that stopping tasks are about to leave.</summary>
+    private IReadOnlyList<Docker.NodeObstacle> ObstaclesOn(NodeLoad node, NodeFilters filters)
+    {
+        var obstacles = filters.ObstaclesOn(node);
+        if (obstacles is not [{ Kind: Docker.ObstacleKind.Resources }])
+            return obstacles;
+        var afterwards = new NodeLoad(node.Node) { Role = node.Role };
+        foreach (var task in _state.Tasks.OnNode(node.Node.Id).Where(task => task.IsWanted && NodeLoads.Holds(task)))
+            afterwards.Add(task);
+        return filters.Pass(afterwards) ? [new(Docker.ObstacleKind.Stopping, "has room once its stopping tasks have ended")] : obstacles;
     }
 }

@@ -15,9 +15,9 @@ public static class NamespaceLimits
         : throw new CommandException($"invalid amount of memory '{text}': use a value such as 512m or 16g");
 
     public static int MaxPriority(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var priority) && priority <= DockerLabels.MaxPriority
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var priority) && priority <= Docker.PriorityLabel.Max
             ? priority
-            : throw new CommandException($"invalid priority '{text}': use a whole number from 0 to {DockerLabels.MaxPriority}");
+            : throw new CommandException($"invalid priority '{text}': use a whole number from 0 to {Docker.PriorityLabel.Max}");
 
     public static long Tasks(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var tasks) ? tasks : throw new CommandException(
         $"invalid number of tasks '{text}'");

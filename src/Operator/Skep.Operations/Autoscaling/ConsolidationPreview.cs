@@ -18,6 +18,9 @@ public static class ConsolidationPreview
         using var link = await hosts.ConnectAsync(cancellation);
         var (demand, rows) = (await MachineDemand.ReadAsync(link.Api, spec, cancellation), new List<ConsolidationRow>());
         var consolidator = new MachineConsolidator(spec, hosts, context.Report);
+        var isPaused = ClusterSettings.ArePaused(await link.Api.Swarm.GetAsync(cancellation));
+        context.Report("--watch only creates and destroys machines. At the present load, "
+            + $"{(isPaused ? $"after {ClusterSettings.ResumeCommand} and" : "after")} each group's idle time:");
         foreach (var group in groups)
         {
             List<SpareMachine> machines;

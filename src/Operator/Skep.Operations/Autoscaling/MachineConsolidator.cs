@@ -139,7 +139,7 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
             if (present.Labels?.Remove(DockerLabels.Emptying) == true)
                 present.Availability = "active";
         }, cancellation);
-        await NodeAutoscaler.NoteAsync(link, node, $"it takes tasks again, because {why}", cancellation);
-        log($"{name} takes tasks again, because {why}");
+        await NodeAutoscaler.NoteAsync(link, node, $"it takes tasks again: {why}", cancellation);
+        log($"{name} takes tasks again: {why}");
     }
 }

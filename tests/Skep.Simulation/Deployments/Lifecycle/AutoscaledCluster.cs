@@ -81,6 +81,14 @@ internal sealed class AutoscaledCluster
         }
     }));
 
+    /// <summary>Edits cluster.yaml, and runs skep apply.</summary>
+    public Task ApplyAsync(Func<string, string> edit)
+    {
+        File.WriteAllText(Options.File, edit(File.ReadAllText(Options.File)));
+        var request = ApplyRequest.Of(Options, ClusterFile.Open(Options.File), []);
+        return RunAsync(async context => (await ApplyOperation.RunAsync(context, request, default)).ThrowIfFailed());
+    }
+
     public async Task<IReadOnlyList<ConsolidationRow>> DryRunAsync()
     {
         IReadOnlyList<ConsolidationRow> rows = [];
@@ -138,8 +146,7 @@ internal sealed class AutoscaledCluster
               consolidate: {Consolidates}
 
             """);
-        var request = ApplyRequest.Of(Options, ClusterFile.Open(Options.File), []);
-        await RunAsync(async context => (await ApplyOperation.RunAsync(context, request, default)).ThrowIfFailed());
+        await ApplyAsync(text => text);
     }
 
     private sealed class NoAgents : ILoadSource

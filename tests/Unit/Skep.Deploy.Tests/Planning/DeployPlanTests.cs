@@ -181,6 +181,22 @@ public sealed class DeployPlanTests : PlanFixture
         Assert.Contains("docker compose down", Refusal(Plan(project)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("high", 0, true, "specify a whole number from -1000 to 1000")]
+    [InlineData("5", 0, false, "it has no effect")]
+    [InlineData("5", 1, false, "if no node has room, its tasks evict those with a priority below 5")]
+    public void A_plan_checks_a_priority_and_says_what_it_does(string priority, long memory, bool isRefusal, string text)
+    {
+        var service = With(Wanted("web"), spec =>
+        {
+            spec.Labels!["skep.priority"] = priority;
+            spec.TaskTemplate.Resources = memory == 0 ? null : new() { Reservations = new() { MemoryBytes = memory } };
+        });
+        var finding = Assert.Single(Planner.Plan(Project(service), Cluster with { HasSkepManagers = true }, new()).Findings);
+        Assert.Equal(("services.web.x-priority", isRefusal), (finding.Place, finding.IsRefusal));
+        Assert.StartsWith(text, finding.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Keys_that_stock_managers_ignore_are_refused_unless_they_are_deployed()
     {

@@ -27,11 +27,11 @@ public sealed class ConsolidationTests
     [Theory]
     [InlineData("volume", "one.1 cannot move, because it has local data in /data")]
     [InlineData("stop-first", "one.1 cannot move, because it has one replica and updates stop-first. To move it anyway: x-rebalance: true")]
-    [InlineData("job", "one.1 cannot move, because it is not a replicated service")]
+    [InlineData("job", "the job one is running there")]
     [InlineData("constraint", "no other node can run one")]
     [InlineData("large", "one.1 fits on no other node")]
     [InlineData("measured", "one.1 fits on no other node")]
-    [InlineData("affinity", "one.1 fits on no other node")]
+    [InlineData("affinity", "one.1 fits on no other node that suits the affinity rules for it")]
     [InlineData("paused", "it is paused")]
     [InlineData("movable", "")]
     public void A_node_stays_for_a_task_that_cannot_move(string kind, string obstacle)

@@ -89,6 +89,38 @@ public sealed class PriorityTests
     }
 
     [Theory]
+    [InlineData(0, "quick.1")]
+    [InlineData(50, "slow.1")]
+    public void A_long_stop_period_is_waited_for_only_if_nothing_else_helps(int priorityOfQuick, string victim)
+    {
+        _cluster.AddNodes("a");
+        _cluster.Start("quick", 1, cpus: 2, priority: priorityOfQuick);
+        _cluster.Start("slow", 1, cpus: 2, priority: -9, change: spec => spec.Task.Container.StopGracePeriod = Specs.Seconds(3600));
+        Loop.Engines.HoldStops = true;
+        var shop = _cluster.Start("shop", 1, cpus: 2, priority: 10);
+        Loop.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(victim, Evicted()[0]);
+        Assert.Contains(Loop.Picture.Why(shop), problem => problem.Text.Contains("a has room once its stopping", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_long_stop_of_a_removed_service_holds_nobody_up_but_a_services_own_does()
+    {
+        _cluster.AddNodes("a");
+        static void StopsSlowly(Wire.ServiceSpec spec) => spec.Task.Container.StopGracePeriod = Specs.Seconds(3600);
+        var slow = _cluster.Start("slow", 1, cpus: 1, change: StopsSlowly);
+        var shop = _cluster.Start("shop", 1, cpus: 1, priority: 9, change: StopsSlowly);
+        _cluster.Start("batch", 2, cpus: 1);
+        Loop.Engines.HoldStops = true;
+        Loop.SetImage(shop, "app:2");
+        Loop.RemoveService(slow);
+        Loop.Settle();
+        Assert.Empty(Evicted());
+        _cluster.Start("api", 1, cpus: 1, priority: 5);
+        Assert.Single(Evicted());
+    }
+
+    [Theory]
     [InlineData("equal")]
     [InlineData("volume")]
     [InlineData("bind")]
