@@ -93,7 +93,10 @@ def main() -> int:
     print(f"{'':16}{'nodes given':>12}{'nodes used':>12}{'over bound':>12}{'not placed':>12}")
     is_met = True
     for given in (nodes, fewest):
-        results = {"Skep, packing": run_skep(given, pods_file), "Skep, spreading": run_skep(given, pods_file, "--spread")}
+        results = {
+            "Skep, packing": run_skep(given, pods_file),
+            "Skep, spreading": run_skep(given, pods_file, "--spread"),
+        }
         if program:
             results["Nomad, binpack"] = run_nomad(program, given, pods)
         for name, (used, pending) in results.items():
