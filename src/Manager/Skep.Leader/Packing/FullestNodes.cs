@@ -14,33 +14,32 @@ internal sealed class FullestNodes
 
     private readonly PriorityQueue<NodeLoad, Rank> _order = new();
     private readonly List<(NodeLoad Node, Rank Rank)> _passedOver = [];
-    private readonly HashSet<string> _sites = [];
-    private readonly NodeFilters _suitable;
+    private readonly PackableNodes _nodes;
     private readonly PackingScore _score;
-    private readonly List<NodeLoad> _filled;
-    private int _read;
+    private int _filledRead;
+    private int _unusedRead;
 
-    /// <param name="filled">Grows by a node whenever that gets a task.</param>
-    public FullestNodes(Wire.TaskSpec spec, NodeFilters filters, IReadOnlyList<NodeLoad> nodes, List<NodeLoad> filled)
+    public FullestNodes(Wire.Resources reserved, PackableNodes nodes)
     {
-        (_suitable, _score, _filled, _read) = (filters, new(nodes, spec), filled, filled.Count);
-        for (var i = 0; i < nodes.Count; i++)
+        (_nodes, _score, _filledRead) = (nodes, nodes.Score with { Reserved = reserved }, nodes.FilledBefore);
+        foreach (var (node, index) in nodes.Used)
         {
-            if (TryAdd(nodes[i], i))
-                _sites.Add(FirstReplicas.SiteOf(nodes[i].Node));
+            // Otherwise it is among the filled ones too.
+            if (!WasFilled(node))
+                Add(node, index);
         }
     }
 
     /// <summary>The best node for the next task, which must then get it; null if none was found.</summary>
     public NodeLoad? Take(TaskSpecRecord spec, NodeFilters filters, FirstReplicas replicas, DateTimeOffset now)
     {
-        for (; _read < _filled.Count; _read++)
+        for (; _filledRead < _nodes.Filled.Count; _filledRead++)
         {
-            if (_filled[_read].LastFilled == _read)
-                TryAdd(_filled[_read], index: -1);
+            if (_nodes.Filled[_filledRead] is var filled && filled.LastFilled == _filledRead && _nodes.Filters.IsSuitable(filled))
+                Add(filled, index: -1);
         }
-        var leastCrowding = replicas.LeastCrowdingIn(_sites);
-        while (_passedOver.Count < Patience && _order.TryDequeue(out var node, out var rank))
+        var leastCrowding = replicas.LeastCrowdingIn(_nodes.Sites);
+        while (_passedOver.Count < Patience && HasMore() && _order.TryDequeue(out var node, out var rank))
         {
             // A node that got tasks was added again, with its new score.
             if (!_score.Fits(node) || rank.Score != _score.Of(node))
@@ -65,12 +64,24 @@ internal sealed class FullestNodes
         _passedOver.Clear();
     }
 
-    private bool TryAdd(NodeLoad node, int index)
+    /// <summary>Unused nodes are added only when all others are exhausted.</summary>
+    private bool HasMore()
     {
-        if (!_score.Fits(node) || !_suitable.IsSuitable(node))
-            return false;
-        _order.Enqueue(node, new(_score.Of(node), index));
-        return true;
+        while (_order.Count == 0 && _unusedRead < _nodes.Unused.Count)
+        {
+            if (_nodes.Unused[_unusedRead++] is ({ ReservingTasks: 0 } node, var index))
+                Add(node, index);
+        }
+        return _order.Count > 0;
+    }
+
+    private bool WasFilled(NodeLoad node) =>
+        node.LastFilled >= _nodes.FilledBefore && _nodes.Filled.ElementAtOrDefault(node.LastFilled) == node;
+
+    private void Add(NodeLoad node, int index)
+    {
+        if (_score.Fits(node))
+            _order.Enqueue(node, new(_score.Of(node), index));
     }
 
     private readonly record struct Rank(double Score, int Index) : IComparable<Rank>

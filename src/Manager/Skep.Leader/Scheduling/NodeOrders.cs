@@ -13,6 +13,7 @@ internal sealed class NodeOrders(NodeLoads nodes)
 
     private readonly Dictionary<NodeDemand, LeastLoadedNodes> _leastLoaded = [];
     private readonly Dictionary<(NodeDemand, long NanoCpus, long MemoryBytes), FullestNodes> _fullest = [];
+    private readonly Dictionary<NodeDemand, PackableNodes> _packable = [];
     private readonly List<NodeLoad> _filled = [];
     private HashSet<string> _avoided = [];
     private int _packingEntries;
@@ -62,14 +63,20 @@ internal sealed class NodeOrders(NodeLoads nodes)
         var key = (filters.OfNode, spec.Resources.Reservations.NanoCpus, spec.Resources.Reservations.MemoryBytes);
         if (_fullest.TryGetValue(key, out var order))
             return order;
-        var candidates = CandidatesFor(filters, ref looked);
-        _packingEntries += candidates.Count + 1;
-        return _fullest[key] = new(spec, filters, candidates, _filled);
+        if (!_packable.TryGetValue(filters.OfNode, out var packable))
+        {
+            _packable[filters.OfNode] = packable = new(spec, filters, CandidatesFor(filters, ref looked), _filled);
+            _packingEntries += packable.Unused.Count;
+        }
+        var entries = 1 + packable.Used.Count + _filled.Count - packable.FilledBefore;
+        (looked, _packingEntries) = (looked + entries, _packingEntries + entries);
+        return _fullest[key] = new(spec.Resources.Reservations, packable);
     }
 
     private void ClearFullest()
     {
         _fullest.Clear();
+        _packable.Clear();
         _filled.Clear();
         _packingEntries = 0;
     }
