@@ -29,8 +29,8 @@ public sealed class RebalancePlan
     public static IReadOnlyList<PlannedMove> Of(ClusterState state, IEnumerable<Wire.Service> services, IReadOnlyDictionary<string, Amount> used, Func<TaskRecord, bool>? mayMove = null, Func<Wire.Service, string, bool>? mayGet = null)
     {
         var plan = new RebalancePlan(new(state, services, used, mayMove ?? (_ => true), mayGet ?? ((_, _) => true)));
-        // The service that has a rule moves, rather than the one that it names.
         var movable = plan._cluster.Services.Values;
+        // The service that has a rule moves, rather than the one that it names.
         foreach (var service in movable.OrderBy(service => service.Affinity?.Links.Any(service.Affinity.IsOwn) != true))
             plan.FollowAffinity(service);
         foreach (var service in movable)

@@ -80,6 +80,10 @@ internal static class Edits
             "image": "server:1", "deploy": { {{OnH2}} },
             "ports": [{ "mode": "host", "protocol": "tcp", "target": 80, "published": "OTHER_PORT" }]
             """),
+        new("guest", """
+            "image": "server:1",
+            "deploy": { "replicas": 3, "labels": { "skep.priority": "9" }, "resources": { "reservations": { "cpus": "4" } } }
+            """),
 
         Labels("web", $$""" "{{Middleware}}": "" """) with { IsShops = true },
         Labels("web",

@@ -31,7 +31,11 @@ internal sealed class Team(string project, string permit, int port)
               "volumes": [{ "type": "volume", "source": "data", "target": "/data" }],
               "deploy": { "labels": { "skep.backup": "yearly", "skep.backup.verify": "never" } }
             },
-            "extra": { "image": "server:1", "networks": { "default": {} } }
+            "extra": {
+              "image": "server:1",
+              "networks": { "default": {} },
+              "deploy": { "resources": { "reservations": { "cpus": "0.1" } } }
+            }
           },
           "networks": { "default": { "name": "ME_default", "labels": { "note": "MARKER" } } },
           "volumes": { "data": { "name": "ME_data" } },
