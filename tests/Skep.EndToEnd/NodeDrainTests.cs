@@ -1,3 +1,4 @@
+using System.Globalization;
 using Skep.EndToEnd.Lab;
 using Xunit;
 
@@ -36,6 +37,27 @@ public sealed class NodeDrainTests(SecondCluster second) : SecondClusterTest(sec
         Assert.Equal(["drain map[]"], (await Cluster.Docker("node inspect h2 -f '{{.Spec.Availability}} {{.Spec.Labels}}'")).Lines);
         await Cluster.Docker("node update --availability active h2");
         Directory.Delete(folder);
+    }
+
+    [Fact]
+    public async Task A_start_first_task_runs_until_its_successor_has_evicted_another()
+    {
+        OnlySkepd("stock managers have no priorities");
+        var nanoCpus = (await Cluster.Docker("node inspect h2 --format {{.Description.Resources.NanoCPUs}}")).Out;
+        var whole = FormattableString.Invariant($"--reserve-cpu {long.Parse(nanoCpus, CultureInfo.InvariantCulture) / 1e9}");
+        // As process 1, sleep ignores the stop signal.
+        await Cluster.Docker("service create -d -q --no-resolve-image --name batch --constraint node.hostname==h1 "
+            + $"{whole} --stop-grace-period 15s box:1 sleep 1d");
+        await Cluster.WaitForReplicas("batch", "1/1");
+        await Cluster.Docker($"{Create} --name web --update-order start-first {whole} --label skep.priority=1 box:1 sleep 1d");
+        await Cluster.WaitForReplicas("web", "1/1");
+
+        var drain = SkepTool.Run("-H", Admin, "node", "empty", "h2", "--yes");
+        await Eventually.SeeAsync("the old task to stop", 60, () => Cluster.Containers("h2", "web"), containers => containers.Length == 0);
+        var successors = await Cluster.Containers("h1", "web");
+        await drain;
+        await Cluster.Docker("node update --availability active h2");
+        Assert.Single(successors);
     }
 
     [Fact]

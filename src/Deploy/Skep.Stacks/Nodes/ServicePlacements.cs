@@ -10,6 +10,9 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
     /// <summary>A task may have no node for a moment, while others stop.</summary>
     private static readonly TimeSpan SchedulingTime = TimeSpan.FromSeconds(10);
 
+    /// <summary>A task with a priority also waits for the stop period of the tasks that it evicts.</summary>
+    private static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(30);
+
     public async Task AddAsync(Types.Service service, TemporaryPlacement placement, CancellationToken cancellation)
     {
         if (service.Spec.Constraints().Contains(placement.Constraint))
@@ -30,6 +33,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
             await AddAsync(service, TemporaryPlacement.Avoid(node.ID), cancellation);
         foreach (var service in services)
         {
+            var timeout = PriorityLabel.Of(service.Spec.Labels) > 0 ? EvictionTime : SchedulingTime;
             long? blockedSince = null;
             async Task<bool> HasLeftAsync()
             {
@@ -38,7 +42,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
                     return true;
                 var blocked = tasks.Find(task => task.Error() == TaskError.NoSuitableNode && task.NodeID.Length == 0);
                 blockedSince = blocked is null ? null : blockedSince ?? poller.Clock.GetTimestamp();
-                if (blockedSince is null || poller.Clock.GetElapsedTime(blockedSince.Value) < SchedulingTime)
+                if (blockedSince is null || poller.Clock.GetElapsedTime(blockedSince.Value) < timeout)
                     return false;
                 report($"note: {service.Spec.Name} is stopped before its replacement runs, "
                     + $"because no other node can take the new task: {blocked!.Status.Err}");
