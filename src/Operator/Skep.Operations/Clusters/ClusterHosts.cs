@@ -21,7 +21,7 @@ internal sealed class ClusterHosts(ClusterSpec spec, ClusterMachines? machines, 
     {
         if (spec.Groups.Count == 0 || spec.MachineTag is null)
             return new(spec, null, context.OpenSsh(context.Ssh));
-        var complete = spec with { Groups = ClusterHome.Here.Complete(spec.Groups, file) };
+        var complete = spec with { Groups = ClusterHome.Complete(spec.Groups, file) };
         var machines = new ClusterMachines(complete, context.Clock, context.OpenProvider);
         try
         {

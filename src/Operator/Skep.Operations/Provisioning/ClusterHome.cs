@@ -64,18 +64,23 @@ public sealed class ClusterHome(string folder)
     }
 
     /// <summary>Groups of machines in a cluster's file take from the template beside it what they do not say themselves.</summary>
-    public IReadOnlyList<MachineGroup> Complete(IReadOnlyList<MachineGroup> groups, string file)
+    public static IReadOnlyList<MachineGroup> Complete(IReadOnlyList<MachineGroup> groups, string file)
     {
-        if (groups.Count == 0 || ClusterOf(file) is not { } cluster)
+        var home = new ClusterHome(Path.GetFullPath(Path.Combine(file, "../../..")));
+        if (groups.Count == 0 || home.ClusterOf(file) is not { } cluster)
             return groups;
-        var (driver, template) = TemplateOf(cluster);
+        var (driver, template) = home.TemplateOf(cluster);
         return [.. groups.Select(group => group.Driver != driver ? group : group with { Settings = group.Settings.Settings.Aggregate(template, (settings, own) => settings.With(own.Key, own.Value)) })];
     }
 
     /// <summary>Whether a cluster.yaml is that of one of these clusters.</summary>
     public bool Owns(string file) => ClusterOf(file) is not null;
 
-    private string? ClusterOf(string file) => Names.FirstOrDefault(name => Path.GetFullPath(FileOf(name)) == Path.GetFullPath(file));
+    private string? ClusterOf(string file)
+    {
+        var name = Path.GetFileName(Path.GetFullPath(Path.Combine(file, "..")));
+        return Path.GetFullPath(FileOf(name)) == Path.GetFullPath(file) && File.Exists(ConfigOf(name)) ? name : null;
+    }
 
     private static string? Read(string file, string key)
     {

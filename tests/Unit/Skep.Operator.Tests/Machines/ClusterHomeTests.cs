@@ -73,10 +73,10 @@ public sealed class ClusterHomeTests : IDisposable
     {
         Home.Save("a1", "digitalocean", MachineTemplate.Empty.With("region", "sgp1").With("size", "small"));
         MachineGroup[] groups = [Group("digitalocean", MachineTemplate.Empty.With("size", "large")), Group("local", MachineTemplate.Empty)];
-        var complete = Home.Complete(groups, Home.FileOf("a1"));
+        var complete = ClusterHome.Complete(groups, Home.FileOf("a1"));
         Assert.Equal(("sgp1", "large"), (complete[0].Settings.Settings["region"], complete[0].Settings.Settings["size"]));
         Assert.Empty(complete[1].Settings.Settings);
-        Assert.Same(groups, Home.Complete(groups, Path.Combine(_folder, "cluster.yaml")));
+        Assert.Same(groups, ClusterHome.Complete(groups, Path.Combine(_folder, "cluster.yaml")));
     }
 
     private static MachineGroup Group(string driver, MachineTemplate settings) => new(HostRole.Worker, "node", driver, 3, settings);
