@@ -117,7 +117,11 @@ public sealed class SessionBalanceTests : IAsyncDisposable
         await PassAsync(TimeSpan.FromMinutes(1));
         // The report is sent from another thread, which may set its timer only now.
         await Eventually.EqualAsync(Wire.NodeStatus.Types.State.Down, () => _leader.Store.Read(s => s.Nodes[sent.NodeId].Status.State),
-            meanwhile: () => _time.Advance(TimeSpan.FromMilliseconds(10)));
+            meanwhile: () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                Beat();
+            });
     }
 
     [Fact]
