@@ -94,6 +94,8 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
         var queue = new Queue<SlotKey>(slots
             .Where(slot => comparison.IsOutdated(slot) || (unfinished && IsUnderWay(comparison, slot)))
             .OrderByDescending(slot => IsUnderWay(comparison, slot))
+            // An interrupted start-first update has left an extra task in its slot, and the other slots may need that room.
+            .ThenByDescending(slot => slot.Count)
             .ThenBy(slot => slot[0].Slot)
             .Select(slot => slot[0].SlotKey));
         if (queue.Count == 0 && !unfinished)

@@ -318,6 +318,27 @@ public sealed class PriorityTests
         Assert.Equal(5, cluster.Loop.ActiveTasksOf(batch).Count);
     }
 
+    [Theory]
+    [InlineData(1ul)]
+    [InlineData(2ul)]
+    [InlineData(3ul)]
+    public void A_start_first_update_that_replaces_another_needs_room_for_only_one_task(ulong interruptedSlot)
+    {
+        _cluster.AddNodes("a b c d");
+        var web = _cluster.Start("web", 3, cpus: 4,
+            change: spec => spec.Update = new() { Parallelism = 1, Order = Wire.UpdateConfig.Types.UpdateOrder.StartFirst });
+        Loop.Engines.Outcome = task => task.Slot == interruptedSlot ? null : Wire.TaskState.Running;
+        Loop.SetImage(web, "web:2");
+        Loop.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(4, Loop.ActiveTasksOf(web).Count(task => task.NodeId.Length > 0));
+
+        Loop.SetImage(web, "web:3");
+        Loop.Engines.Outcome = _ => Wire.TaskState.Running;
+        Loop.Engines.Wake();
+        Loop.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(["web:3", "web:3", "web:3"], Loop.RunningTasksOf(web).Select(task => task.Spec.Spec.Container.Image));
+    }
+
     private static List<string> EvictedIn(LoopHarness loop) =>
     [
         .. loop.Changes.OfType<ServiceChange>().Where(change => change.New is not null)
