@@ -31,7 +31,7 @@ internal sealed class Operator(World world)
         {
             while (!Votes(host))
             {
-                if (host.IsLost)
+                if (host.IsLost || IsStranded(host))
                     await ReplaceAsync(host, _nextRaftId++);
                 else
                     await SetRoleAsync(host, Wire.NodeRole.Manager);
@@ -78,6 +78,10 @@ internal sealed class Operator(World world)
             await world.Loop.Delay(pause);
         }
     }
+
+    /// <summary>A standby cannot hear of its promotion once all managers that it knows are gone. It must join again.</summary>
+    private bool IsStranded(ManagerHost host) => host.Skepd?.Life.Notes?.Present is { Standby: true } file
+        && !world.Witness.State.Managers.Values.Any(manager => manager.IsVoter && file.Peers.Any(peer => peer.Addr == manager.Addr));
 
     private bool Votes(ManagerHost host) => host.Process is { } process && process.Membership.IsVoter(process.RaftId)
         && world.Witness.State.Managers.GetValueOrDefault(host.ManagerId) is { IsVoter: true } manager && manager.RaftId == process.RaftId;

@@ -19,6 +19,10 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "slow")]
+    public void A_standby_that_knows_no_present_manager_is_joined_again() => Hold(11401793, 1);
+
+    [Fact]
+    [Trait("Category", "slow")]
     public void Fresh_seeds_hold()
     {
         var first = Environment.TickCount & 0xFFFFFF;
