@@ -26,6 +26,9 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
 
     public bool IsReady { get; init; }
 
+    /// <summary>Whether all missing tasks wait for room, which a negative priority accepts.</summary>
+    public bool Yields { get; init; }
+
     /// <summary>How many tasks of a former spec still serve.</summary>
     public int Outdated { get; init; }
 
@@ -70,6 +73,8 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             IsStarting = !spec.IsJob() && running.Count == 0 && !byVersion[true].Any(task => task.HasEnded())
                 && (wanted.Count == 0 ? desired > 0 : wanted.Exists(task => task.Status.Err.Length == 0)),
             IsReady = isReady,
+            Yields = !isReady && !isUpdating && !spec.IsJob() && PriorityLabel.Of(spec.Labels) < 0
+                && running.Count + wanted.Count(task => TaskErrors.Parse(task.Status.Err).WaitsForResources) >= desired,
         };
     }
 

@@ -203,6 +203,6 @@ internal static class ServiceSteps
         var isUnverified = cluster.Releases.Latest != cluster.Releases.Current && !step.Wanted.IsJob
             && !IsReleased(step, cluster);
         var isRunningJob = step.Wanted.IsJob && progress.Running.Count > 0;
-        return step with { IsUnfinished = isUnverified || !(progress.IsReady || isRunningJob) };
+        return step with { IsUnfinished = isUnverified || !(progress.IsReady || progress.Yields || isRunningJob) };
     }
 }

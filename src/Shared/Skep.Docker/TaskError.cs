@@ -83,6 +83,9 @@ public sealed record TaskErrorInfo(TaskError Kind, string Detail)
     /// <summary>Whether a task waits because other tasks have its host port.</summary>
     public bool WaitsForHostPort { get; init; }
 
+    /// <summary>Whether a task waits because other tasks have reserved what it needs.</summary>
+    public bool WaitsForResources { get; init; }
+
     /// <summary>Engines have many messages for a network that is missing, or is being removed.</summary>
     public bool ConcernsNetwork { get; init; }
 
@@ -131,6 +134,7 @@ public static partial class TaskErrors
             IsUnhealthy = message.Contains("unhealthy container", StringComparison.Ordinal),
             IsStartFailure = message.StartsWith("starting container failed", StringComparison.Ordinal),
             WaitsForHostPort = message.Contains("host-mode port", StringComparison.Ordinal),
+            WaitsForResources = message.Contains("insufficient resources", StringComparison.Ordinal),
             ConcernsNetwork = message.Contains("network", StringComparison.Ordinal),
             FileId = FileId().Match(message) is { Success: true } file ? file.Groups["id"].Value : null,
         };

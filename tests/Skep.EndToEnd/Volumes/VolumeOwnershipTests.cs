@@ -42,6 +42,24 @@ public sealed class VolumeOwnershipTests
     }
 
     [Fact]
+    public async Task A_service_with_a_priority_moves_with_its_volume_to_a_full_node()
+    {
+        Assert.SkipWhen(VolumeCluster.IsStock, "stock managers have no priorities");
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        var whole = $"--reserve-cpu {Environment.ProcessorCount}";
+        await cluster.DockerAsync($"service update -q {whole} --label-add skep.priority=1 notes_app");
+        await cluster.ExecAsync("notes_app", "echo kept >/data/note");
+        // As process 1, sleep ignores the stop signal.
+        await cluster.DockerAsync(
+            $"service create -q --no-resolve-image --name batch --constraint node.hostname==h3 {whole} box:1 sleep 1d");
+
+        await cluster.VolumeAsync("move notes_data h3 --yes");
+        Assert.Equal("h3", (await cluster.ContainerAsync("notes_app")).Host);
+        Assert.Equal("kept", await cluster.ExecAsync("notes_app", "cat /data/note"));
+    }
+
+    [Fact]
     public async Task A_deployment_resumes_after_a_killed_move_and_down_needs_no_ssh()
     {
         await using var cluster = await VolumeCluster.StartAsync();

@@ -17,7 +17,7 @@ public sealed class NodeRefusalException(string reason, string? remedy = null)
 
 /// <summary>
 /// Finds out whether a node would take a service, and has it pull the image, while the service still runs elsewhere. A
-/// task with the same image, resources and bind mounts goes there. It has nothing to run, so it ends at once.
+/// task with the same image, resources, priority and bind mounts goes there. It has nothing to run, so it ends at once.
 /// </summary>
 internal sealed class ImageTrial(VolumeContext context)
 {
@@ -32,9 +32,10 @@ internal sealed class ImageTrial(VolumeContext context)
             var name = $"try-{context.Deploy.NewId()}";
             var registry = ImageName.RegistryOf(service.Service.Spec.TaskTemplate.ContainerSpec!.Image);
             var credentials = await context.Deploy.FindCredentials(registry, cancellation);
-            await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, SpecOf(service, plan),
-                credentials, cancellation);
-            await WaitAsync(job, service.Name, plan.To.Description.Hostname, cancellation);
+            var spec = SpecOf(service, plan);
+            var timeout = PriorityLabel.Of(spec.Labels) > 0 ? PriorityLabel.EvictionTime : SchedulingTimeout;
+            await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, spec, credentials, cancellation);
+            await WaitAsync(job, service.Name, plan.To.Description.Hostname, timeout, cancellation);
         }
     }
 
@@ -43,7 +44,11 @@ internal sealed class ImageTrial(VolumeContext context)
         var task = service.Service.Spec.TaskTemplate;
         return new()
         {
-            Labels = new() { [DockerLabels.Everywhere] = "true", [HelperLeftovers.Label] = string.Join(' ', plan.Names) },
+            Labels = new(service.Service.Spec.Labels?.Where(label => label.Key == PriorityLabel.Name) ?? [])
+            {
+                [DockerLabels.Everywhere] = "true",
+                [HelperLeftovers.Label] = string.Join(' ', plan.Names),
+            },
             TaskTemplate = new()
             {
                 // A folder is no program.
@@ -56,9 +61,9 @@ internal sealed class ImageTrial(VolumeContext context)
         };
     }
 
-    private async Task WaitAsync(NodeJob trial, string service, string node, CancellationToken cancellation)
+    private async Task WaitAsync(NodeJob trial, string service, string node, TimeSpan timeout, CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock, SchedulingTimeout); ; await poller.NextAsync(cancellation))
+        for (var poller = new Poller(context.Clock, timeout); ; await poller.NextAsync(cancellation))
         {
             if (await trial.TasksAsync(cancellation) is not [{ Status: var status, DesiredState: var wanted } task, ..])
                 continue;
@@ -70,6 +75,9 @@ internal sealed class ImageTrial(VolumeContext context)
                     { LacksImage = task.Error() == TaskError.NoSuchImage };
                 case TaskState.Pending when poller.HasTimedOut:
                     throw new NodeRefusalException($"{service} cannot be scheduled on {node}: {status.Err}");
+                case TaskState.Pending when status.Err.Length > 0:
+                    context.Show($"{service} waits to be scheduled on {node}");
+                    break;
                 case TaskState.Preparing:
                     context.Show($"{node} is pulling the image of {service}");
                     break;

@@ -162,6 +162,12 @@ internal static class PlanChecks
             yield return new($"{place}.x-backup", backups, IsRefusal: false);
         if (step.IsChange && cluster.HasSkepManagers && Priority(step.Spec, $"{place}.x-priority") is { } priority)
             yield return priority;
+        if (step is { IsChange: false, IsUnfinished: false, Present: { } present } && PriorityLabel.Of(present.Spec.Labels) < 0
+            && ServiceProgress.Of(present, cluster.Tasks[present.ID], cluster) is { Yields: true } progress)
+        {
+            yield return new(place, $"it runs {progress.Running.Count} of {progress.Desired} tasks, and the others wait for room. "
+                + $"See: skep why {step.Name}", IsRefusal: false);
+        }
 
         foreach (var (label, key) in s_automation.Where(pair => !cluster.HasSkepManagers && Labels.Has(step.Wanted.Spec.Labels, pair.Label)))
         {

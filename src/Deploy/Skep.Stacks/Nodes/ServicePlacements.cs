@@ -10,9 +10,6 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
     /// <summary>A task may have no node for a moment, while others stop.</summary>
     private static readonly TimeSpan SchedulingTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>A task with a priority also waits for the stop period of the tasks that it evicts.</summary>
-    private static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(30);
-
     public async Task AddAsync(Types.Service service, TemporaryPlacement placement, CancellationToken cancellation)
     {
         if (service.Spec.Constraints().Contains(placement.Constraint))
@@ -33,7 +30,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
             await AddAsync(service, TemporaryPlacement.Avoid(node.ID), cancellation);
         foreach (var service in services)
         {
-            var timeout = PriorityLabel.Of(service.Spec.Labels) > 0 ? EvictionTime : SchedulingTime;
+            var timeout = PriorityLabel.Of(service.Spec.Labels) > 0 ? PriorityLabel.EvictionTime : SchedulingTime;
             long? blockedSince = null;
             async Task<bool> HasLeftAsync()
             {

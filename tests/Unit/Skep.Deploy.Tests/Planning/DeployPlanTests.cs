@@ -197,6 +197,21 @@ public sealed class DeployPlanTests : PlanFixture
         Assert.StartsWith(text, finding.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("-1", "insufficient resources on 2 nodes", false)]
+    [InlineData("0", "insufficient resources on 2 nodes", true)]
+    [InlineData("-1", "scheduling constraints not satisfied on 2 nodes", true)]
+    public void An_unchanged_service_with_a_negative_priority_may_lack_room(string priority, string reason, bool isAwaited)
+    {
+        var project = Project(With(Wanted("batch"), spec => spec.Labels!["skep.priority"] = priority));
+        Apply(Planner.Plan(project, Cluster with { HasSkepManagers = true }, new()));
+        (Tasks[0].NodeID, Tasks[0].Status) = ("", new() { State = TaskState.Pending, Err = $"no suitable node ({reason})" });
+
+        var plan = Planner.Plan(project, Cluster with { HasSkepManagers = true }, new());
+        Assert.Equal(isAwaited, plan.Services[0].IsUnfinished);
+        Assert.Equal(!isAwaited, PlanText.Lines(plan).Any(line => line.Contains("runs 0 of 1 tasks", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Keys_that_stock_managers_ignore_are_refused_unless_they_are_deployed()
     {
