@@ -195,7 +195,9 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
         if (!isWanted)
             return;
         // A task that was shut down went with its node, even if it failed while it stopped.
-        var last = _state.Tasks.InSlot(service.Id, new SlotKey(0, node.Id)).Where(IsOfLastExecution).MaxBy(task => task.CreatedAt);
+        // A wanted task is the last one, whatever the clocks of the leaders that created them said.
+        var last = _state.Tasks.InSlot(service.Id, new SlotKey(0, node.Id)).Where(IsOfLastExecution)
+            .MaxBy(task => (task.IsWanted, task.CreatedAt));
         if (last is null || !(last.IsWanted || restarts.HasFailedForGood(last)))
             restarts.CreateReplacement(batch, service.Id, new SlotKey(0, node.Id), TimeSpan.Zero);
     }
