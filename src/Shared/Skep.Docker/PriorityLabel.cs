@@ -10,12 +10,15 @@ public static class PriorityLabel
     /// <summary>Priorities range from minus this to this.</summary>
     public const int Max = 1000;
 
-    /// <summary>How long commands wait for a task with a priority above 0, whose victims have their stop period.</summary>
-    public static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(30);
 
     /// <returns>0 without the label, and for an invalid one, which a stock manager may have accepted.</returns>
     public static int Of(IReadOnlyDictionary<string, string>? labels) =>
         labels is { Count: > 0 } && labels.TryGetValue(Name, out var text) ? Parse(text) ?? 0 : 0;
+
+    /// <summary>How long a command waits for a task's node. Above priority 0, that includes its victims' stop period.</summary>
+    public static TimeSpan SchedulingTimeout(IReadOnlyDictionary<string, string>? labels, TimeSpan usual) =>
+        Of(labels) > 0 ? EvictionTime : usual;
 
     /// <returns>What to write instead; null if the label is valid or missing.</returns>
     public static string? Mistake(IReadOnlyDictionary<string, string>? labels) =>

@@ -33,7 +33,7 @@ internal sealed class ImageTrial(VolumeContext context)
             var registry = ImageName.RegistryOf(service.Service.Spec.TaskTemplate.ContainerSpec!.Image);
             var credentials = await context.Deploy.FindCredentials(registry, cancellation);
             var spec = SpecOf(service, plan);
-            var timeout = PriorityLabel.Of(spec.Labels) > 0 ? PriorityLabel.EvictionTime : SchedulingTimeout;
+            var timeout = PriorityLabel.SchedulingTimeout(spec.Labels, SchedulingTimeout);
             await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, spec, credentials, cancellation);
             await WaitAsync(job, service.Name, plan.To.Description.Hostname, timeout, cancellation);
         }

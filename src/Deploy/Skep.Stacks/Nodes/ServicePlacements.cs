@@ -30,7 +30,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
             await AddAsync(service, TemporaryPlacement.Avoid(node.ID), cancellation);
         foreach (var service in services)
         {
-            var timeout = PriorityLabel.Of(service.Spec.Labels) > 0 ? PriorityLabel.EvictionTime : SchedulingTime;
+            var timeout = PriorityLabel.SchedulingTimeout(service.Spec.Labels, SchedulingTime);
             long? blockedSince = null;
             async Task<bool> HasLeftAsync()
             {
