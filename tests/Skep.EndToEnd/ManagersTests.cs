@@ -121,6 +121,33 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
     }
 
     [Fact]
+    public async Task A_standby_is_promoted_after_all_managers_that_it_knew_were_demoted()
+    {
+        Task ManagersAre(string by, params string[] names) => Eventually.SeeAsync(
+            $"the managers to be {string.Join(", ", names)}", 30, () => managers.StatusesAsync(by),
+            nodes => nodes.Where(node => node.Value.Length > 0).Select(node => node.Key).Order().SequenceEqual(names)
+                && !nodes.ContainsValue("Unreachable"));
+
+        await managers.Docker("h1", "node demote h2");
+        await ManagersAre("h1", "h1", "h3");
+        await managers.Docker("h1", "node demote h3");
+        await Eventually.SeeAsync("h3 to be a worker", 20,
+            () => managers.TryDocker("h3", "info --format '{{.Swarm.ControlAvailable}}'"), info => info.Out.Trim() == "false");
+        await managers.StopAsync("h3");
+
+        await managers.Docker("h1", "node promote h2");
+        await ManagersAre("h1", "h1", "h2");
+        await Eventually.SeeAsync("h1 to be demoted", 30, () => managers.TryDocker("h1", "node demote h1"), done => done.ExitCode == 0);
+        await ManagersAre("h2", "h2");
+
+        await managers.StartAsync("h3");
+        await managers.Docker("h2", "node promote h3");
+        await ManagersAre("h2", "h2", "h3");
+        await managers.Docker("h2", "node promote h1");
+        await managers.WholeAsync();
+    }
+
+    [Fact]
     public async Task A_manager_leaves_and_joins_again()
     {
         var warned = await managers.TryDocker("h3", "swarm leave");

@@ -6,7 +6,7 @@ namespace Skep.Raft;
 /// </summary>
 internal sealed class RaftCore
 {
-    /// <summary>Members that lost the same leader stand at a random moment within this many ticks, so they rarely stand together.</summary>
+    /// <summary>A member that lost its leader repeats its pre-vote at a random moment within this many ticks.</summary>
     private const int LostConnectionTicks = 4;
 
     private readonly ElectionTimer _timer;
@@ -88,7 +88,7 @@ internal sealed class RaftCore
     public void Campaign() => Stand(Config.PreVote ? ElectionKind.PreVote : ElectionKind.Vote);
 
     /// <summary>
-    /// The connection to the leader broke, so the leader may be dead, and this member stands for election soon. With pre-votes a false alarm does no harm: members
+    /// The connection to the leader broke, so the leader may be dead, and this member stands for election at once. With pre-votes a false alarm does no harm: members
     /// that still hear the leader refuse, and its next heartbeat ends the attempt. Without pre-votes it would depose a working leader.
     /// </summary>
     public void LostConnection(ulong id)
@@ -98,6 +98,7 @@ internal sealed class RaftCore
         LeaderId = NodeId.None;
         _lostLeader = true;
         _timer.Hurry(LostConnectionTicks);
+        Campaign();
     }
 
     public void ForgetLeader()
@@ -335,6 +336,11 @@ internal sealed class RaftCore
             // once in a term, because the other one may be unable to win.
             _yieldedInTerm = Term;
             BecomeFollower(Term, NodeId.None);
+        }
+        else if (free && !granted && Election is { IsPreVote: true } own)
+        {
+            // The sender's log is shorter. It may have ignored this member's request while it still trusted the leader.
+            Send(own.RequestTo(message.From, Id, Log));
         }
     }
 }

@@ -86,7 +86,7 @@ public sealed class RawNode
 
     /// <summary>
     /// Reports that a message to this member could not be sent, or that the connection to it broke. A leader then sends no appends ahead of answers. A follower that
-    /// lost its leader stands for election within a few ticks, unless it hears from the leader first.
+    /// lost its leader stands for election at once.
     /// </summary>
     public void ReportUnreachable(ulong id)
     {

@@ -79,7 +79,7 @@ internal sealed class Operator(World world)
         }
     }
 
-    /// <summary>A standby cannot hear of its promotion once all managers that it knows are gone. It must join again.</summary>
+    /// <summary>A standby without an engine cannot hear of its promotion once all managers that it knows are gone.</summary>
     private bool IsStranded(ManagerHost host) => host.Skepd?.Life.Notes?.Present is { Standby: true } file
         && !world.Witness.State.Managers.Values.Any(manager => manager.IsVoter && file.Peers.Any(peer => peer.Addr == manager.Addr));
 

@@ -84,6 +84,10 @@ internal sealed class SkepdProcess : IHost
         return _host.Certificate = new Wire.NodeIdentity(_host.ManagerId, role.Standby ? Wire.NodeRole.Worker : Wire.NodeRole.Manager, "") { RaftId = role.Standby ? 0 : role.RaftId };
     }
 
+    /// <summary>The simulated managers' hosts have no engines.</summary>
+    public Task<IReadOnlyList<string>> AskEngineForManagersAsync(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
+
     public void DropManagerKeys()
     {
         // There are none.

@@ -67,6 +67,18 @@ internal sealed class SkepdHost(string dataDirectory, LocalEngine engine, Manage
         return await ReadAsync(call, limit.Token).ConfigureAwait(false) is { } said ? said.Role : null;
     }
 
+    public async Task<IReadOnlyList<string>> AskEngineForManagersAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return (await engine.AskAsync(cancellation).ConfigureAwait(false)).Managers;
+        }
+        catch (ApiException)
+        {
+            return [];
+        }
+    }
+
     public async IAsyncEnumerable<ReportedRole> WatchRoleAsync(SwarmNotes notes, string address, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var manager = Open(address);

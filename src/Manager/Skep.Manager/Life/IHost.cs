@@ -21,6 +21,9 @@ public interface IHost
     /// <summary>Returns this host's role now and after each change. Ends when the manager can no longer be reached.</summary>
     IAsyncEnumerable<ReportedRole> WatchRoleAsync(SwarmNotes notes, string address, CancellationToken cancellation);
 
+    /// <summary>The addresses of the managers that this host's engine knows. Empty if the engine does not answer.</summary>
+    Task<IReadOnlyList<string>> AskEngineForManagersAsync(CancellationToken cancellation);
+
     /// <summary>Fetches from a manager what this host needs to become one: its certificate and the cluster's unlock key.</summary>
     /// <returns>The identity in the certificate: a worker's when the host was demoted meanwhile, and else the Raft id that it has now.</returns>
     Task<Wire.NodeIdentity> TakeManagerKeysAsync(string address, CancellationToken cancellation);

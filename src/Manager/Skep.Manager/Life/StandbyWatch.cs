@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Skep.Manager.Life;
 
 /// <summary>Watches the managers, on a standby, for its promotion, and stores their addresses.</summary>
@@ -21,11 +23,11 @@ public sealed class StandbyWatch(SwarmNotes notes, IHost host, TimeProvider time
     {
         while (!ending.IsCancellationRequested)
         {
-            foreach (var manager in notes.Present.Peers)
+            await foreach (var manager in ManagersAsync(ending))
             {
                 try
                 {
-                    if (await WatchAsync(manager.Addr, ending) is not { } news)
+                    if (await WatchAsync(manager, ending) is not { } news)
                         continue;
                     if (news.Removed is { } reason)
                     {
@@ -33,16 +35,26 @@ public sealed class StandbyWatch(SwarmNotes notes, IHost host, TimeProvider time
                         return;
                     }
                     // When the host leaves the cluster, that change waits for the end of this watch, and the promotion waits for that change. So closing must end the wait here.
-                    await promoted(news, manager.Addr).OrCancelledAsync(ending);
+                    await promoted(news, manager).OrCancelledAsync(ending);
                 }
                 catch (Exception e) when (!ending.IsCancellationRequested)
                 {
                     // Whatever went wrong, a standby that stopped watching could never be promoted. So it tries the next manager.
-                    logger.WatchFailed(manager.Addr, e.Message);
+                    logger.WatchFailed(manager, e.Message);
                 }
             }
             await Pause.ForAsync(Retry, time, ending);
         }
+    }
+
+    /// <summary>The stored managers may all have been replaced while skepd was down. The engine has then followed them.</summary>
+    private async IAsyncEnumerable<string> ManagersAsync([EnumeratorCancellation] CancellationToken ending)
+    {
+        var stored = notes.Present.Peers.Select(peer => peer.Addr).ToList();
+        foreach (var address in stored)
+            yield return address;
+        foreach (var address in (await host.AskEngineForManagersAsync(ending)).Except(stored))
+            yield return address;
     }
 
     /// <summary>The role that ends this host's time as a standby; null when the manager can no longer be reached.</summary>

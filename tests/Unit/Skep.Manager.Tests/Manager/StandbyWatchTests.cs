@@ -11,10 +11,13 @@ public sealed class StandbyWatchTests
 {
     private static readonly SwarmPeer[] NewPeers = [new(3, "c:1")];
 
-    [Fact]
-    public async Task A_standby_hears_of_its_promotion_after_any_failure_and_knows_the_newest_managers_then()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(1)] // Only its engine knows the second manager.
+    public async Task A_standby_hears_of_its_promotion_after_any_failure_and_knows_the_newest_managers_then(int stored)
     {
-        var file = new SwarmFile { ManagerId = "m", RaftId = 0, Standby = true, ListenAddr = "m:1", AdvertiseAddr = "m:1", Peers = [new(1, "a:1"), new(2, "b:1")] };
+        SwarmPeer[] peers = [new(1, "a:1"), new(2, "b:1")];
+        var file = new SwarmFile { ManagerId = "m", RaftId = 0, Standby = true, ListenAddr = "m:1", AdvertiseAddr = "m:1", Peers = peers[..stored] };
         var notes = new SwarmNotes(_ => { }, file);
         var promoted = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var watch = new StandbyWatch(notes, new Host(), TimeProvider.System, NullLogger.Instance);
@@ -43,6 +46,9 @@ public sealed class StandbyWatchTests
                 throw new InvalidOperationException("a root that cannot be read");
             yield return new ReportedRole { RaftId = 7, Managers = NewPeers };
         }
+
+        public Task<IReadOnlyList<string>> AskEngineForManagersAsync(CancellationToken cancellation) =>
+            Task.FromResult<IReadOnlyList<string>>(["b:1"]);
 
         public void Write(SwarmFile file) => throw new NotSupportedException();
 
