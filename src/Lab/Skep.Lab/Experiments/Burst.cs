@@ -73,6 +73,7 @@ internal sealed class Burst(ExperimentPlan plan, LabManagers managers, Timeline 
         {
             watchers.Add(Writes.RunAsync(() => managers.Api, watching.Token));
             var start = await KillAsync(cancellation);
+            watchers.Add(Writes.ResumeAsync(() => managers.Api, watching.Token));
             probe = Task.WhenAll(probe, ProbeAfterAsync(KilledAt!.Value, cancellation));
             await Task.Delay(RestartDelay, cancellation);
             await start();

@@ -3,8 +3,6 @@ namespace Skep.Dispatch.Leader;
 /// <summary>Sends inputs to the leader in separate lanes. A call is answered as a whole, so an urgent input must not share one with a thousand others.</summary>
 public sealed class LeaderLink(ILeaderLocator locator, TimeProvider time, ILogger<LeaderLink> logger) : ILeaderLink, IAsyncDisposable
 {
-    private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(20);
-
     private readonly LeaderLane[] _lanes = [.. Enum.GetValues<InputLane>().Select(_ => new LeaderLane(locator, time, logger))];
     private volatile bool _closing;
 
@@ -17,14 +15,15 @@ public sealed class LeaderLink(ILeaderLocator locator, TimeProvider time, ILogge
     public async Task WaitForLeaderAsync(InputLane lane, TimeSpan patience, CancellationToken cancellation)
     {
         var began = time.GetTimestamp();
-        while (!locator.HasLeader)
+        while (true)
         {
+            // Also if a leader is known: it may not work yet, and the caller would try again in a tight loop.
+            await Task.Delay(RetryPause(lane), time, cancellation);
+            if (locator.HasLeader)
+                return;
             if (time.GetElapsedTime(began) > patience || _closing)
                 throw ManagerService.NoLeader();
-            await Task.Delay(LeaderPoll, time, cancellation);
         }
-        // The leader is known, but may not work yet. Without this pause, a caller whose input is refused at once would try again in a tight loop.
-        await Task.Delay(RetryPause(lane), time, cancellation);
     }
 
     public async ValueTask DisposeAsync()
@@ -34,10 +33,10 @@ public sealed class LeaderLink(ILeaderLocator locator, TimeProvider time, ILogge
             await lane.DisposeAsync();
     }
 
-    /// <summary>A new leader with millions of tasks needs its CPU to start its term, not to refuse megabytes of reports.</summary>
+    /// <summary>API calls reach a new leader before the nodes that reconnect, and before megabytes of reports.</summary>
     private static TimeSpan RetryPause(InputLane lane) => lane switch
     {
-        InputLane.Calls => LeaderPoll,
+        InputLane.Calls => TimeSpan.FromMilliseconds(5),
         InputLane.Sessions => TimeSpan.FromMilliseconds(100),
         _ => TimeSpan.FromMilliseconds(500),
     };
