@@ -42,6 +42,11 @@ public sealed record ProjectPath(IReadOnlyList<ProjectEntry> Entries, string? Pr
     public bool IsFolder => Root.Kind == EntryKind.Folder;
 
     public IEnumerable<ProjectEntry> Files => Entries.Where(entry => entry.Kind != EntryKind.Folder);
+
+    /// <summary>What a volume with it holds.</summary>
+    internal IReadOnlyList<ProjectEntry> VolumeEntries => IsFolder
+        ? Entries
+        : [new("", EntryKind.Folder, ProjectEntry.UsualFolderMode, 0, 0, []), Root with { Path = Docker.VolumeLabels.SingleFile }];
 }
 
 public enum EntryKind

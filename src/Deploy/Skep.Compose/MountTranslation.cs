@@ -39,9 +39,11 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
     public static bool IsFileAt(ServiceContext context, string target) =>
         context.Service.Volumes?.FirstOrDefault(mounted => mounted.Target.TrimEnd('/') == target) is { } mounted
             ? mounted.Type == "bind" && (context.Folders.Find(mounted.Source) is { } path
-                ? path is ShippedPath { Content.IsFolder: false }
+                ? path is ShippedPath { Content.IsFolder: false } or DataFile
                 : Path.HasExtension(mounted.Source) || mounted.Source.StartsWith("/etc/", StringComparison.Ordinal))
-            : FileTargets(context.Service).Contains(target);
+            : FileTargets(context.Service).Contains(target) || (context.Service.Volumes ?? []).Any(outer => outer.Type == "bind"
+                && context.Folders.DataBelow(outer.Source)
+                    .Any(data => data.Folder is DataFile && $"{outer.Target.TrimEnd('/')}/{data.Path}" == target));
 
     public void AddAll()
     {
@@ -194,13 +196,13 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             Source = folder.Volume,
             Target = mounted.Target,
             ReadOnly = mounted.ReadOnly,
-            VolumeOptions = new() { Labels = Labels.Of(context.Project.Name) },
+            VolumeOptions = new() { Labels = Labels.Of(context.Project.Name), Subpath = folder is DataFile ? VolumeLabels.SingleFile : "" },
         };
         if (folder.Note is { } note)
             context.Warn("volumes", note);
         var last = context.State.Last(context.Name)?.Mounts().FirstOrDefault(other => other.Source == folder.Volume && other.Target == mounted.Target);
         // Docker gives an empty volume the image's owner. That is better than the owner of a checkout, and not than a chosen one.
-        var isChosen = folder.Seed?.Root is { } root && (root.Uid != context.Owner.Uid
+        var isChosen = folder.Seed?.Root is { } root && (folder is DataFile || root.Uid != context.Owner.Uid
             || (root.Mode & ~0b010_000u) != ProjectEntry.UsualFolderMode || context.Service.User is { Length: > 0 });
         if ((isChosen || folder.Seed?.Entries.Count > 1 || context.Image?.RunsAsRoot == false)
             && FileService.SeedOf(context, folder, mount) is { } seed)
@@ -208,8 +210,8 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             _seeds.Add(seed);
             mount.VolumeOptions.NoCopy = isChosen;
         }
-        if (last is not null)
-            mount.VolumeOptions.NoCopy = last.VolumeOptions?.NoCopy == true;
+        if (last is not null || folder is DataFile)
+            mount.VolumeOptions.NoCopy = folder is DataFile || last?.VolumeOptions?.NoCopy == true;
         _data.Add(folder.Volume);
         _mounts.Add(mount);
     }

@@ -67,6 +67,7 @@ internal static class ServiceTranslation
         {
             AlwaysPulls = service.PullPolicy is { ValueKind: JsonValueKind.String } policy && policy.GetString() == "always",
             RestartsAlways = RestartTranslation.RestartsAlways(context),
+            RestartsWith = StartOrder.RestartsWith(service),
             Seeds = mounts.Seeds,
             Home = context.State.FromCompose.FirstOrDefault(data => container.Mounts?.Exists(mount => mount.Source == data.Source) == true)?.Node.Id,
         };

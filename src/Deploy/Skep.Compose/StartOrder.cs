@@ -32,6 +32,10 @@ internal static class StartOrder
             _ => Readiness.Started,
         });
 
+    /// <inheritdoc cref="WantedService.RestartsWith"/>
+    public static IReadOnlyList<string> RestartsWith(Model.Service service) =>
+        [.. service.DependsOn?.Where(dependency => dependency.Value.Restart).Select(dependency => dependency.Key) ?? []];
+
     /// <summary>The keys of the services for whose end another one waits.</summary>
     public static HashSet<string> Awaited(Project project) =>
     [

@@ -64,12 +64,6 @@ internal static class UnusedKeys
         NoteAll($"{place}.volumes", service.Volumes?.SelectMany(mounted => new ComposeObject?[] { mounted.Bind, mounted.Volume, mounted.Tmpfs }), findings);
         NoteAll($"{place}.networks", service.Networks?.Values, findings);
         NoteAll($"{place}.depends_on", service.DependsOn?.Values, findings);
-        foreach (var (other, dependency) in service.DependsOn ?? new Dictionary<string, Dependency>())
-        {
-            if (dependency.Restart)
-                findings.Note($"{place}.depends_on.{other}.restart",
-                    $"this service is not restarted when {other} is updated, so it must reconnect to {other} by itself");
-        }
         NoteAll($"{place}.configs", service.Configs, findings);
         NoteAll($"{place}.secrets", service.Secrets, findings);
         Note($"{place}.healthcheck", service.Healthcheck, findings);

@@ -123,7 +123,7 @@ public enum ServiceAction
     /// <summary>Remove it, and create it again.</summary>
     Replace,
 
-    /// <summary>Its spec is right, but a job has failed or an update is paused.</summary>
+    /// <summary>Its spec is right, but it needs new tasks, as when a job has failed or an update is paused.</summary>
     Retry,
 }
 
@@ -146,6 +146,9 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
 
     /// <summary>Whether new tasks take the place of the present ones.</summary>
     public bool RestartsTasks { get; init; }
+
+    /// <summary>The name of the dependency whose new tasks are the only reason for its own. See <see cref="DependentRestarts"/>.</summary>
+    public string? RestartedBy { get; init; }
 
     /// <summary>It has its spec but not all its tasks, so the deployment waits for it.</summary>
     public bool IsUnfinished { get; init; }
@@ -183,7 +186,7 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
     /// <summary>
     /// Whether the update must be forced. Managers overlook new ports on a task whose placement has changed too.
     /// </summary>
-    public bool ForcesRestart => Action == ServiceAction.Retry || Changes.Any(change => change.IsEndpoint);
+    public bool ForcesRestart => Action == ServiceAction.Retry || RestartedBy is not null || Changes.Any(change => change.IsEndpoint);
 
     /// <summary>Whether the old task ends before the new one starts.</summary>
     public bool HasDowntime => Action == ServiceAction.Replace

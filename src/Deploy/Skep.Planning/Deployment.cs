@@ -69,6 +69,9 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
     /// <summary>Whether GitOps resolves its image tag at every commit (pull_policy: always).</summary>
     public bool AlwaysPulls { get; init; }
 
+    /// <summary>The keys of its dependencies with restart: true.</summary>
+    public IReadOnlyList<string> RestartsWith { get; init; } = [];
+
     /// <summary>Whether it is known to be no one-shot service. See <see cref="OneShots"/>.</summary>
     public bool RestartsAlways { get; init; }
 

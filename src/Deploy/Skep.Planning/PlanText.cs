@@ -80,6 +80,7 @@ public static partial class PlanText
             ServiceAction.Update => $"update  {step.Name}{node}{effect}",
             ServiceAction.Replace => $"replace {step.Name}{node}{effect}",
             ServiceAction.Retry when step.IsDue => $"run     {step.Name}{node}  (unchanged, but the data is replaced)",
+            ServiceAction.Retry when step.RestartedBy is not null => $"restart {step.Name}{node}",
             ServiceAction.Retry => $"retry   {step.Name}{node}  (unchanged, but it has failed)",
             _ when step is { IsSkipped: true, Present: null } => $"skip    {step.Name}  (a rollback runs no job)",
             _ when step.IsUnfinished => $"wait    {step.Name}  (unchanged, but not known to be ready)",
@@ -87,6 +88,8 @@ public static partial class PlanText
         };
         if (heading is not null)
             yield return heading;
+        if (step.RestartedBy is { } dependency)
+            yield return $"{Indent}depends_on: restarts with {dependency}";
         if (step.Action == ServiceAction.Create)
             yield return $"{Indent}image: {ShortImage(step.Spec.Image())}";
         foreach (var change in step.Changes.Where(change => step.IsChange && change.Field != $"labels.{DueJobs.Label}"))

@@ -37,6 +37,7 @@ public static class Planner
 
         var placement = VolumePlacement.Of(deployment, cluster, options);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
+        steps = DependentRestarts.Add(steps);
         if (!deployment.IsAddon)
             steps = steps.ConvertAll(step => StartPeriods.Extend(step, options));
         if (options.Restores is null && placement.Volumes.Exists(volume => volume.ReplacesData(options)))

@@ -68,6 +68,9 @@ public static class VolumeLabels
     /// <summary>In the name of such a volume, between the service and a hash of the content.</summary>
     public const string FilesInfix = ".skep-files.";
 
+    /// <summary>The name under which a volume holds a project's file that is mounted alone.</summary>
+    public const string SingleFile = "file";
+
     /// <summary>Of a volume that an image declares, or an anonymous one, which skep deploy has named.</summary>
     public const string Unprotected = "skep.unprotected";
 

@@ -7,7 +7,7 @@ public static class KeyCases
 {
     /// <summary>The keys of the project beside its services.</summary>
     public const string TopLevel = """
-        x-data-folders: [./seeded]
+        x-data-folders: [./seeded, ./app.ini]
         networks: { back: {} }
         volumes: { named: {} }
         configs: { site: { content: "a $$ b" } }
@@ -26,6 +26,7 @@ public static class KeyCases
         chown 70:71 single.conf; chmod 640 single.conf
         : >uploads/.gitkeep; chown 1000:1000 out
         [ -e seeded/app.ini ] || { echo first >seeded/app.ini; chown -R 70:71 seeded; }
+        [ -e app.db ] || { : >app.db; echo first >app.ini; chown 70:71 app.db app.ini; chmod 600 app.ini; }
         echo FROM_DOTENV=s3cret >.env; echo "FROM_FILE=$1" >web.env; echo from.file=yes >web.labels
         printf 'services: { base: { environment: { EXTENDED: "yes" } } }' >base.yaml
         """;
@@ -53,7 +54,7 @@ public static class KeyCases
         new("cpuset", "'0'", Noted),
         new("credential_spec", "{ file: spec.json }", Refused),
         new("depends_on", "{ healthcheck: { condition: service_healthy } }", Probe: "nslookup -type=a healthcheck. | grep -c '^Name:'"),
-        new("depends_on", "{ attach: { condition: service_started, restart: true } }", Noted, Variant: "restart"),
+        new("depends_on", "{ attach: { condition: service_started, restart: true } }", Variant: "restart"),
         new("deploy", "{ resources: { limits: { memory: 64M, pids: 50 } } }", Probe: "inspect {{.HostConfig.Memory}} {{.HostConfig.PidsLimit}}"),
         new("develop", "{ watch: [{ action: restart, path: ./conf }] }"),
         new("device_cgroup_rules", "['c 1:3 mr']", Granted),
@@ -147,6 +148,11 @@ public static class KeyCases
         },
         new("volumes", "['./out:/etc/web']", Probe: Tree("/etc/web"), Variant: "owned folder") { With = "user: '1000'", Write = "echo kept >/etc/web/report" },
         new("volumes", "['./seeded:/config']", Probe: Tree("/config"), Variant: "x-data-folders") { With = "user: '70'", Write = "echo saved >>/config/app.ini" },
+        new("volumes", "['./app.db:/var/app.db', './app.ini:/etc/app.ini']", Probe: Tree("/var/app.db /etc/app.ini"), Variant: "data file")
+        {
+            With = "user: '70'",
+            Write = "echo saved | tee -a /var/app.db /etc/app.ini",
+        },
         new("volumes", "['./outer:/outer', './outer/inner:/inner']", Probe: "cat /inner/rows", Variant: "nested") { Write = "echo shared >/outer/inner/rows" },
         new("volumes_from", "[attach]", Refused),
         new("working_dir", "/etc"),

@@ -45,14 +45,18 @@ internal static class FileService
     /// <returns>Null if Docker's own start is as good.</returns>
     public static VolumeSeed? SeedOf(ServiceContext context, DataFolder folder, Mount mount)
     {
-        if (folder.Seed is not { } seed || seed.Entries is [{ Uid: 0, Gid: 0, Mode: ProjectEntry.UsualFolderMode }])
+        if (folder.Seed is not { } seed || seed.VolumeEntries is [{ Uid: 0, Gid: 0, Mode: ProjectEntry.UsualFolderMode }])
             return null;
-        var volume = new FileVolume(context.Project.Name, folder.Volume, folder.Name, seed.Entries);
+        var volume = new FileVolume(context.Project.Name, folder.Volume, folder.Name, seed.VolumeEntries);
         context.WantsSystemImage = true;
         if ((context.State.SystemImage is null ? NoSystemImage : volume.Obstacle) is { } obstacle)
         {
             var lacks = seed.Entries.Count > 1 ? "files" : "owner and mode";
-            context.Warn("volumes", $"a new volume {folder.Volume} starts without the {lacks} of {folder.Name}: {obstacle}");
+            if (folder is not DataFile file)
+                context.Warn("volumes", $"a new volume {folder.Volume} starts without the {lacks} of {folder.Name}: {obstacle}");
+            else if (!file.IsDeployed)
+                context.Refuse("volumes", $"{file.Name} cannot be copied into a volume: {obstacle}. Mount a volume on the "
+                    + $"folder that holds {mount.Target}, or add :ro if the service only reads the file");
             return null;
         }
         var first = context.Secrets.Count;

@@ -13,9 +13,6 @@ namespace Skep.Compose.Folders;
 /// </summary>
 internal sealed class FileVolume
 {
-    /// <summary>The name under which the volume holds a file that is mounted alone.</summary>
-    public const string SingleFile = "file";
-
     private const int MaxSmallBytes = 400 << 10;
     private const int MaxPrivateBytes = 4 << 20;
 
@@ -63,9 +60,7 @@ internal sealed class FileVolume
     /// <summary>The read-only volume of a shipped path, named by its content.</summary>
     public static FileVolume Of(ServiceContext context, string folder, ProjectPath content)
     {
-        IReadOnlyList<ProjectEntry> entries = content.IsFolder
-            ? content.Entries
-            : [new("", EntryKind.Folder, ProjectEntry.UsualFolderMode, 0, 0, []), content.Root with { Path = SingleFile }];
+        var entries = content.VolumeEntries;
         var name = $"{context.Name}{VolumeLabels.FilesInfix}{HashOf(context.Name, entries)}";
         var running = context.State.Running.GetValueOrDefault(FileService.NameOf(context.Name));
         var volume = new FileVolume(context.Project.Name, name, folder, entries)

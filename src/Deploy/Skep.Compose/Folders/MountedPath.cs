@@ -10,7 +10,13 @@ internal sealed record ShippedPath(string Name, ProjectPath Content) : MountedPa
 /// <summary>Data: a volume on one node.</summary>
 /// <param name="Note">Why, and how to choose otherwise; null if there is nothing to say.</param>
 /// <param name="Seed">What a new volume starts with; null to leave that to Docker.</param>
-internal sealed record DataFolder(string Name, string Volume, string? Note, ProjectPath? Seed) : MountedPath(Name);
+internal record DataFolder(string Name, string Volume, string? Note, ProjectPath? Seed) : MountedPath(Name);
+
+/// <summary>Data in a single file: a volume on one node, of which services mount only that file.</summary>
+/// <param name="Seed">What a new volume starts with. No task can start without it.</param>
+/// <param name="IsDeployed">Whether a service mounts the volume already.</param>
+internal sealed record DataFile(string Name, string Volume, string? Note, ProjectPath? Seed, bool IsDeployed)
+    : DataFolder(Name, Volume, Note, Seed);
 
 /// <summary>A path that a service has mounted from its node, and keeps.</summary>
 internal sealed record NodePath(string Name, Mount Mount) : MountedPath(Name);

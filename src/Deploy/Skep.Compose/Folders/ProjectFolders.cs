@@ -85,7 +85,7 @@ internal sealed class ProjectFolders
             if (!paths.Add(path) || _uses.Contains(path))
                 continue;
             findings.Note(DataKey,
-                $"no service mounts the project folder {name}. Correct the path, or remove it from the list");
+                $"no service mounts {name}. Correct the path, or remove it from the list");
         }
         return paths;
     }
@@ -128,6 +128,10 @@ internal sealed class ProjectFolders
             return new NodePath(name, onNode);
 
         var (volume, exists) = _volumes.Of(name, mounts);
+        var (isListed, isShipped) = (_declared.Contains(source), uses.Exists(use => use.HasShippedFiles));
+        if (new DataFiles(name, volume, _state).Find(() => Look(source), isListed, isWritable && !isShipped) is { } file)
+            return file;
+
         var isMounted = _state.Running.Values.Any(spec => spec.TaskTemplate.Sources().Contains(volume));
         var isDeclared = IsDeclared(source);
         if (isMounted && isDeclared)

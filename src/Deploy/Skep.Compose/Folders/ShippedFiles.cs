@@ -39,18 +39,10 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
             AddLegacy(shipped, mounted);
             return;
         }
-        if (!mounted.ReadOnly && shipped.Content is { IsFolder: false, Root.Content.Length: 0 } && !IsDeployed(target))
-        {
-            context.Refuse("volumes", $"{name} is an empty file that the service may write to, but single files are mounted "
-                + $"read-only. Mount a volume on the folder that holds {target}, or add :ro if the service only reads the file");
-            return;
-        }
         if (!mounted.ReadOnly)
         {
-            context.Note("volumes", shipped.Content.IsFolder
-                ? $"{name} is mounted read-only, and your edits to it are deployed. Add :ro to confirm that. If the "
-                    + $"service writes there, add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]"
-                : $"{name} is read-only. Add :ro to confirm that. If the service writes to it, mount its folder instead");
+            context.Note("volumes", $"{name} is mounted read-only, and your edits to it are deployed. Add :ro to confirm that. If the "
+                + $"service writes there, add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]");
         }
         var below = nested.Where(path => path.StartsWith($"{target}/", StringComparison.Ordinal))
             .Select(path => path[(target.Length + 1)..].Trim('/')).Where(path => path.Length > 0).ToList();
@@ -67,10 +59,6 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         else if (!TryAddVolume(name, target, content, below, out var obstacle))
             AddInexact(name, target, content, fits, obstacle);
     }
-
-    private bool IsDeployed(string target) => context.State.Last(context.Name)?.TaskTemplate.ContainerSpec is { } last
-        && (last.Configs ?? []).Select(config => config.File).Concat((last.Secrets ?? []).Select(secret => secret.File))
-            .Any(file => file?.Name == target);
 
     private static string Listed(string name) => name is "." or ".." or ['.', '.', '/', ..] ? name : $"./{name}";
 
@@ -116,7 +104,7 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
             return false;
         context.FileVolumes.Add(volume);
         var mount = volume.MountAt(target);
-        (mount.ReadOnly, mount.VolumeOptions!.Subpath) = (true, content.IsFolder ? "" : FileVolume.SingleFile);
+        (mount.ReadOnly, mount.VolumeOptions!.Subpath) = (true, content.IsFolder ? "" : Docker.VolumeLabels.SingleFile);
         container.Mounts!.Add(mount);
         // The runtime cannot make a mount point in a read-only volume. So no task starts before this file is there.
         if (volume.LastFile is { } last && content.IsFolder)

@@ -118,9 +118,10 @@ internal static class MountChecks
             || cluster.Nodes.FirstOrDefault(node => IsOld(node) && ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node))
                 is not { Description: var host })
             return null;
-        if (VolumeLabels.IsFiles(mount.Source))
+        if (subpath == VolumeLabels.SingleFile)
         {
-            return ($"{mount.Target} is too large for a config, and {host.Hostname} cannot mount one file of a volume: that "
+            var why = VolumeLabels.IsFiles(mount.Source) ? "is too large for a config" : "is a file with data";
+            return ($"{mount.Target} {why}, and {host.Hostname} cannot mount one file of a volume: that "
                 + $"needs Docker {FirstEngineWithSubpath}. Mount its folder instead", true);
         }
         return ($"{host.Hostname} ignores subpath, and mounts the whole volume: it needs Docker {FirstEngineWithSubpath} or newer",

@@ -7,6 +7,16 @@ namespace Skep.Planning.Projects;
 /// <summary>Plans skep restart, as a deployment that replaces tasks and changes no setting.</summary>
 public static class RestartPlan
 {
+    /// <summary>Adds the running services that restart with one of these (depends_on with restart: true).</summary>
+    public static IReadOnlyCollection<string> WithDependents(IReadOnlyCollection<string> names, ClusterFacts cluster)
+    {
+        var released = cluster.Releases.Current?.Content?.Services ?? [];
+        var keys = released.Where(service => names.Contains(service.Name)).Select(service => service.Key).ToHashSet();
+        var dependents = released.Where(service => keys.Overlaps(service.RestartsWith))
+            .Where(service => cluster.FindService(service.Name) is { } present && WhyNot(present.Spec) is null);
+        return [.. names.Union(dependents.Select(service => service.Name))];
+    }
+
     /// <param name="names">Full names; none for all services that have tasks to restart.</param>
     /// <param name="cluster">With all nodes.</param>
     public static DeployPlan Of(string project, IReadOnlyCollection<string> names, ClusterFacts cluster)

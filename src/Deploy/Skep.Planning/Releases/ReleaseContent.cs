@@ -83,6 +83,7 @@ public static class ReleaseContent
             ["spec"] = Serialize(service.Spec),
             ["after"] = new JsonObject(
                 service.After.Select(after => KeyValuePair.Create(after.Key, (JsonNode?)after.Value.ToString()))),
+            ["restartsWith"] = Array(service.RestartsWith, key => key),
             ["data"] = Array(service.Data, source => source),
         }),
     };
@@ -105,6 +106,7 @@ public static class ReleaseContent
             List(service["data"], Text))
         {
             BindNode = (string?)json["bindNodes"]?[Text(service["key"])],
+            RestartsWith = List(service["restartsWith"], Text),
         }),
         Findings = [],
     };

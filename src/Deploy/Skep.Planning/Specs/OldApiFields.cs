@@ -35,7 +35,8 @@ internal static class OldApiFields
             Drop("tmpfs", 46, "27", mount.TmpfsOptions?.Options is not null, () => mount.TmpfsOptions!.Options = null);
             // The service would get the whole volume instead of one folder.
             Drop("volumes.subpath", 45, "26", !cluster.HasSkepManagers && mount.VolumeOptions?.Subpath is { Length: > 0 },
-                () => mount.VolumeOptions!.Subpath = "", isRefusal: cluster.FindService(service.Name) is null || VolumeLabels.IsFiles(mount.Source));
+                () => mount.VolumeOptions!.Subpath = "",
+                isRefusal: cluster.FindService(service.Name) is null || mount.VolumeOptions?.Subpath == VolumeLabels.SingleFile);
         }
         return findings;
     }

@@ -18,18 +18,22 @@ public sealed class ProjectRestart(DeployContext context, string project)
         ArgumentNullException.ThrowIfNull(options);
         await using var leases = new Leases(context, "skep restart");
         if (!options.IsDryRun)
-        {
             await leases.LockProjectAsync(project, options.Timeout, cancellation);
-            var volumes = (await new ProjectReader(context.Api, project).ServicesAsync(cancellation))
-                .Where(service => names.Count == 0 || names.Contains(service.Spec.Name))
-                .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes());
-            await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
-        }
-
         var reader = new ClusterReader(context, project);
         var nothing =
             new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
-        var cluster = await reader.WithAllNodesAsync(await reader.ReadAsync(nothing, cancellation), cancellation);
+        var cluster = await reader.ReadAsync(nothing, cancellation);
+        names = RestartPlan.WithDependents(names, cluster);
+        if (!options.IsDryRun)
+        {
+            var volumes = cluster.Services
+                .Where(service => names.Count == 0 || names.Contains(service.Spec.Name))
+                .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes());
+            await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
+            cluster = await reader.ReadAsync(nothing, cancellation);
+        }
+
+        cluster = await reader.WithAllNodesAsync(cluster, cancellation);
         var plan = RestartPlan.Of(project, names, cluster);
         if (plan.Refusals.FirstOrDefault() is { } refusal)
             throw new CommandException($"cannot restart {refusal.Place}: {refusal.Text}");

@@ -45,15 +45,6 @@ public sealed class ProjectFoldersTests
     }
 
     [Fact]
-    public void An_empty_writable_file_is_refused_unless_it_is_deployed_already()
-    {
-        var finding = Assert.Single(_project.Add("app.db", "").Translate(Service("web", "app.db:/app.db")).Findings);
-        Assert.True(finding.IsRefusal);
-        Assert.DoesNotContain(_project.Deploy(Service("web", "app.db:/app.db:ro")).Findings, found => found.IsRefusal);
-        Assert.DoesNotContain(_project.Translate(Service("web", "app.db:/app.db")).Findings, found => found.IsRefusal);
-    }
-
-    [Fact]
     public void Data_stays_data_whatever_the_local_folder_holds_also_after_a_rename_and_a_removal()
     {
         _project.Deploy(Service("db", "data:/data"));

@@ -1,0 +1,97 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using Skep.Docker.Types;
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Xunit;
+using static Skep.UnitTests.Compose.FakeProject;
+
+namespace Skep.UnitTests.Compose;
+
+/// <summary>Single files that a service writes to.</summary>
+public sealed class DataFilesTests
+{
+    private const string Listed = """, "x-data-folders": ["./app.db"]""";
+
+    private static readonly string s_web = Service("web", "app.db:/app.db");
+
+    private readonly FakeProject _project = new();
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("rows", Listed)]
+    public void An_empty_or_listed_file_is_a_volume_that_starts_with_it(string content, string rest)
+    {
+        var web = Assert.Single(_project.Add("app.db", content, mode: "600", uid: 70).Translate(s_web, rest).Services);
+        AssertIsData(web);
+        Assert.Equal((content, 70, UnixFileMode.UserRead | UnixFileMode.UserWrite), SeedOf(web));
+    }
+
+    [Fact]
+    public void It_stays_data_whatever_a_checkout_has_and_only_an_empty_file_travels_again()
+    {
+        var version = Labels.VersionOf(_project.Add("app.db", "").Deploy(s_web).Services[0].Spec);
+
+        var colleague = new FakeProject { State = _project.State }.Translate(s_web);
+        Assert.Empty(colleague.Findings);
+        Assert.Equal(version, Labels.VersionOf(colleague.Services[0].Spec));
+
+        var filled = _project.Add("app.db", "local rows").Translate(s_web);
+        Assert.Contains("the local file is not deployed", Assert.Single(filled.Findings).Text);
+        Assert.Equal((version, ""), (Labels.VersionOf(filled.Services[0].Spec), SeedOf(filled.Services[0]).Content));
+
+        AssertIsData(_project.Deploy(Service("renamed", "app.db:/app.db")).Services[0]);
+        _project.State = _project.State with { Running = new Dictionary<string, ServiceSpec>() };
+        AssertIsData(_project.Translate(s_web).Services[0]);
+    }
+
+    [Fact]
+    public void A_user_without_the_system_image_can_update_its_service_but_not_add_it()
+    {
+        var admin = _project.Add("app.db", "").State;
+        _project.State = admin with { SystemImage = null };
+        Assert.Contains(_project.Translate(s_web).Findings, finding => finding.IsRefusal && finding.Text.Contains("add :ro"));
+
+        _project.State = admin;
+        var version = Labels.VersionOf(_project.Deploy(s_web).Services[0].Spec);
+        _project.State = _project.State with { SystemImage = null };
+        var update = _project.Translate(s_web);
+        Assert.Empty(update.Findings);
+        Assert.Equal(version, Labels.VersionOf(update.Services[0].Spec));
+    }
+
+    [Fact]
+    public void A_file_that_is_deployed_as_code_stays_code_until_it_is_listed()
+    {
+        _project.Add("app.db", "").Deploy(Service("web", "app.db:/app.db:ro"));
+        Assert.Single(_project.Translate(s_web).Services[0].Spec.ConfigNames());
+        AssertIsData(_project.Translate(s_web, Listed).Services[0]);
+    }
+
+    [Fact]
+    public void A_service_that_mounts_the_folder_around_it_sees_it_too()
+    {
+        var services = _project.Add("conf/app.db", "").Add("conf/site.conf")
+            .Translate($"{Service("reader", "conf:/conf:ro")}, {Service("web", "conf/app.db:/app.db")}").Services;
+        var mount = Assert.Single(services[0].Spec.Mounts(), mount => mount.Target == "/conf/app.db");
+        Assert.Equal(("shop_conf_app.db", "file", true), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
+    }
+
+    private static void AssertIsData(WantedService service)
+    {
+        var mount = Assert.Single(service.Spec.Mounts());
+        Assert.Equal(("shop_app.db", "file", false), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
+        Assert.Equal(["shop_app.db"], service.Data);
+    }
+
+    private static (string Content, int Uid, UnixFileMode Mode) SeedOf(WantedService service)
+    {
+        var archive = Assert.Single(Assert.Single(service.Seeds).Secrets).Content;
+        using var tar = new TarReader(new GZipStream(new MemoryStream(archive), CompressionMode.Decompress));
+        Assert.Equal(TarEntryType.Directory, tar.GetNextEntry()!.EntryType);
+        var file = tar.GetNextEntry()!;
+        Assert.Equal("./file", file.Name);
+        using var reader = new StreamReader(file.DataStream ?? Stream.Null);
+        return (reader.ReadToEnd(), file.Uid, file.Mode);
+    }
+}
