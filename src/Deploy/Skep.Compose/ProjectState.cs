@@ -1,4 +1,5 @@
 using Skep.Planning.Nodes;
+using Skep.Planning.Specs;
 using Skep.Planning.Takeover;
 
 namespace Skep.Compose;
@@ -23,6 +24,10 @@ public sealed record ProjectState
 
     /// <summary>The name of the system image; null if this user cannot bring it to the nodes.</summary>
     public string? SystemImage { get; init; }
+
+    /// <summary>How the project's own services mount a volume. An interrupted deployment may also have left a job that fills it.</summary>
+    internal static IEnumerable<Mount> MountsOf(string volume, IReadOnlyDictionary<string, ServiceSpec> services) =>
+        services.Values.Where(spec => !spec.IsFileService()).SelectMany(spec => spec.Mounts()).Where(mount => mount.Source == volume);
 
     internal ComposeData? FindFromCompose(string key, string target, DataKind kind) =>
         FromCompose.FirstOrDefault(data => data.Service == key && data.Target.TrimEnd('/') == target.TrimEnd('/') && data.Kind == kind);

@@ -7,7 +7,9 @@ internal static class DependentRestarts
 {
     public static List<ServiceStep> Add(List<ServiceStep> steps)
     {
-        var restarted = steps.FindAll(step => step is { Present: not null, RestartsTasks: true });
+        // An interrupted deployment may have updated the dependency, and not reached its dependents.
+        var restarted = steps.FindAll(
+            step => step is { Present: not null, RestartsTasks: true } or { IsUnfinished: true, IsReleased: false });
         return steps.ConvertAll(step =>
             KeepsItsTasks(step) && restarted.Find(other => step.Wanted.RestartsWith.Contains(other.Wanted.Key)) is { } dependency
                 ? step with

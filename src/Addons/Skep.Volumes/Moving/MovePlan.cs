@@ -1,3 +1,5 @@
+using Skep.Planning.Specs;
+
 namespace Skep.Volumes.Moving;
 
 /// <summary>A service on its way to another node.</summary>
@@ -113,7 +115,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"{source.Description.Hostname} and {target.Description.Hostname} are in different namespaces, and the services of {volume} run only in their own. See: skep namespace ls");
         moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
         if (source.ID != target.ID)
-            moved.ForEach(service => RefuseMisfit(service, target));
+            moved.ForEach(service => RefuseMisfit(service, source, target));
         if (source.ID != target.ID && !isSaved)
             RefuseDrivers(group, source);
         bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
@@ -232,8 +234,11 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
                 + "First replace it with a volume: skep volume import VOLUME FOLDER");
     }
 
-    private static void RefuseMisfit(Types.Service service, Types.Node target)
+    private static void RefuseMisfit(Types.Service service, Types.Node source, Types.Node target)
     {
+        if (service.Spec.HasSubpath() && target.IgnoresSubpaths() && !source.IgnoresSubpaths())
+            throw new NodeRefusalException($"{target.Description.Hostname} cannot run {service.Spec.Name}: it needs "
+                + $"Docker {Subpaths.FirstEngine} to mount a single file or a subpath of a volume");
         var constraints = ConstraintsOn(target.ID, service.Spec.TaskTemplate.Placement?.Constraints ?? []);
         if (constraints.Find(constraint => !Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(target))) is { } unmet)
             throw new NodeRefusalException(

@@ -1,5 +1,4 @@
 using Skep.Docker;
-using Skep.Planning.Specs;
 
 namespace Skep.Compose.Folders;
 
@@ -18,9 +17,10 @@ internal sealed class DataFiles(string name, string volume, ProjectState state)
     /// <returns>Null if it is a folder, or code.</returns>
     public DataFile? Find(Func<ProjectPath?> look, bool isListed, bool mayBeData)
     {
-        var mounts = MountsIn(state.Running).Concat(MountsIn(state.Released)).ToList();
-        var wasFile = mounts.Exists(mount => mount.VolumeOptions?.Subpath == VolumeLabels.SingleFile);
-        if (!(isListed || mayBeData) || (mounts.Count > 0 && !wasFile))
+        var running = ProjectState.MountsOf(volume, state.Running).ToList();
+        var wasFile = running.Concat(ProjectState.MountsOf(volume, state.Released))
+            .FirstOrDefault()?.VolumeOptions?.Subpath == VolumeLabels.SingleFile;
+        if (!(isListed || mayBeData) || (running.Count > 0 && !wasFile))
             return null;
 
         var local = look() is { IsFolder: false, Problem: null } found ? found.Root : null;
@@ -28,19 +28,14 @@ internal sealed class DataFiles(string name, string volume, ProjectState state)
         if (!wasFile && (local is null || !(isListed || isEmpty || state.Volumes.Contains(volume))))
             return null;
 
-        string Note(string why) => $"{name} is the volume {volume}: {why}";
         var empty = local is null ? s_empty : new("", EntryKind.File, local.Mode, local.Uid, local.Gid, []);
-        var isDeployed = MountsIn(state.Running).Any();
-        var (note, seed) = (isListed, isEmpty, isDeployed) switch
+        var (why, seed) = (isListed, isEmpty, IsMounted: running.Count > 0) switch
         {
             (true, _, true) or (_, true, true) => (null, empty),
-            (true, _, false) => (Note("a new volume starts with the local file, and later edits are not deployed"), local ?? empty),
-            (_, true, false) => (Note("the file is empty, so it is treated as data"), empty),
-            _ => (Note($"the local file is not deployed. If it is data, list it under {DataKey}. If it is code, add :ro"), empty),
+            (true, _, false) => ("a new volume starts with the local file, and later edits are not deployed", local ?? empty),
+            (_, true, false) => ($"the file is {(local is null ? "missing here" : "empty")}, so it is treated as data", empty),
+            _ => ($"the local file is not deployed. If it is data, list it under {DataKey}. If it is code, add :ro", empty),
         };
-        return new(name, volume, note, new([seed]), isDeployed);
+        return new(name, volume, why is null ? null : $"{name} is the volume {volume}: {why}", new([seed]));
     }
-
-    private IEnumerable<Mount> MountsIn(IReadOnlyDictionary<string, ServiceSpec> services) =>
-        services.Values.SelectMany(spec => spec.Mounts()).Where(mount => mount.Source == volume);
 }

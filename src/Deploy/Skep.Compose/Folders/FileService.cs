@@ -51,12 +51,10 @@ internal static class FileService
         context.WantsSystemImage = true;
         if ((context.State.SystemImage is null ? NoSystemImage : volume.Obstacle) is { } obstacle)
         {
-            var lacks = seed.Entries.Count > 1 ? "files" : "owner and mode";
-            if (folder is not DataFile file)
+            var lacks = seed.VolumeEntries.Count > 1 ? "files" : "owner and mode";
+            // Only the plan knows whether the volume of a data file is new, and then refuses it.
+            if (folder is not DataFile || context.State.SystemImage is not null)
                 context.Warn("volumes", $"a new volume {folder.Volume} starts without the {lacks} of {folder.Name}: {obstacle}");
-            else if (!file.IsDeployed)
-                context.Refuse("volumes", $"{file.Name} cannot be copied into a volume: {obstacle}. Mount a volume on the "
-                    + $"folder that holds {mount.Target}, or add :ro if the service only reads the file");
             return null;
         }
         var first = context.Secrets.Count;

@@ -132,7 +132,7 @@ internal sealed class ProjectFolders
         if (new DataFiles(name, volume, _state).Find(() => Look(source), isListed, isWritable && !isShipped) is { } file)
             return file;
 
-        var isMounted = _state.Running.Values.Any(spec => spec.TaskTemplate.Sources().Contains(volume));
+        var isMounted = ProjectState.MountsOf(volume, _state.Running).Any();
         var isDeclared = IsDeclared(source);
         if (isMounted && isDeclared)
             return new DataFolder(name, volume, Note: null, Seed: null);

@@ -7,8 +7,6 @@ namespace Skep.Planning.Checks;
 /// <summary>Finds mounts that would show a service other data than its file says, or than it had.</summary>
 internal static class MountChecks
 {
-    private const int FirstEngineWithSubpath = 26;
-
     public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options)
     {
         foreach (var step in plan.Services.Where(step => step.IsChange))
@@ -19,7 +17,7 @@ internal static class MountChecks
                 (string Text, bool IsRefusal)?[] found =
                 [
                     OtherVolume(old, mount, plan, options), Unprotected(old, mount, plan, options), DriverOptions(old, mount, cluster),
-                    Subpath(old, mount, step, cluster),
+                    Subpath(old, mount, step, cluster), Unseeded(mount, plan, options),
                 ];
                 foreach (var (text, isRefusal) in found.OfType<(string, bool)>())
                     yield return new($"services.{step.Wanted.Key}.volumes", text, isRefusal);
@@ -109,22 +107,28 @@ internal static class MountChecks
         return isSame ? ($"nodes that have the volume {mount.Source} ignore its new driver options. Rename the volume", false) : null;
     }
 
-    /// <summary>Older engines mount the whole volume instead, and after their upgrade only the folder.</summary>
+    /// <summary>No task starts before its data file is in the volume, and only a seed puts it there.</summary>
+    private static (string, bool)? Unseeded(Mount mount, DeployPlan plan, PlanOptions options) =>
+        mount.VolumeOptions is { Subpath: VolumeLabels.SingleFile, NoCopy: true } && options.Replacement is null
+        && plan.Volumes.Any(volume => volume.Name == mount.Source && volume.State == VolumeState.New)
+        && !plan.Services.Any(step => step.Wanted.Seeds.Any(seed => seed.Volume == mount.Source))
+            ? ($"the new volume {mount.Source} would lack the file for {mount.Target}. An admin's 'skep deploy' creates that "
+                + "file, except in a namespace. Otherwise mount the file's folder, or add :ro if the service only reads it", true)
+            : null;
+
     private static (string, bool)? Subpath(Mount? old, Mount mount, ServiceStep step, ClusterFacts cluster)
     {
-        static bool IsOld(Node node) => int.TryParse(node.Description.Engine.EngineVersion.Split('.')[0], out var major)
-            && major < FirstEngineWithSubpath;
         if (mount.VolumeOptions?.Subpath is not { Length: > 0 } subpath
-            || cluster.Nodes.FirstOrDefault(node => IsOld(node) && ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node))
-                is not { Description: var host })
+            || cluster.Nodes.FirstOrDefault(node => node.IgnoresSubpaths() && ClusterFacts.WhyUnavailable(node) is null
+                && step.Spec.Fits(node)) is not { Description: var host })
             return null;
         if (subpath == VolumeLabels.SingleFile)
         {
             var why = VolumeLabels.IsFiles(mount.Source) ? "is too large for a config" : "is a file with data";
             return ($"{mount.Target} {why}, and {host.Hostname} cannot mount one file of a volume: that "
-                + $"needs Docker {FirstEngineWithSubpath}. Mount its folder instead", true);
+                + $"needs Docker {Subpaths.FirstEngine}. Upgrade the engine, or mount the file's folder instead", true);
         }
-        return ($"{host.Hostname} ignores subpath, and mounts the whole volume: it needs Docker {FirstEngineWithSubpath} or newer",
+        return ($"{host.Hostname} ignores subpath, and mounts the whole volume: it needs Docker {Subpaths.FirstEngine} or newer",
             old?.VolumeOptions?.Subpath != subpath);
     }
 }

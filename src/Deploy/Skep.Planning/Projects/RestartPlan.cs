@@ -7,14 +7,19 @@ namespace Skep.Planning.Projects;
 /// <summary>Plans skep restart, as a deployment that replaces tasks and changes no setting.</summary>
 public static class RestartPlan
 {
-    /// <summary>Adds the running services that restart with one of these (depends_on with restart: true).</summary>
+    /// <summary>Adds the running services that restart with one of these (depends_on with restart: true), and theirs.</summary>
     public static IReadOnlyCollection<string> WithDependents(IReadOnlyCollection<string> names, ClusterFacts cluster)
     {
         var released = cluster.Releases.Current?.Content?.Services ?? [];
-        var keys = released.Where(service => names.Contains(service.Name)).Select(service => service.Key).ToHashSet();
-        var dependents = released.Where(service => keys.Overlaps(service.RestartsWith))
-            .Where(service => cluster.FindService(service.Name) is { } present && WhyNot(present.Spec) is null);
-        return [.. names.Union(dependents.Select(service => service.Name))];
+        var all = new List<string>(names);
+        // A release lists each service after its dependencies.
+        foreach (var service in released.Where(service => !names.Contains(service.Name)))
+        {
+            if (released.Any(other => service.RestartsWith.Contains(other.Key) && all.Contains(other.Name))
+                && cluster.FindService(service.Name) is { } present && WhyNot(present.Spec) is null)
+                all.Add(service.Name);
+        }
+        return all;
     }
 
     /// <param name="names">Full names; none for all services that have tasks to restart.</param>

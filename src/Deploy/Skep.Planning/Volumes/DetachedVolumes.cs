@@ -41,11 +41,12 @@ internal static class DetachedVolumes
             if (uses.Select(use => Successor(use.Service, use.Mount, started, cluster))
                 .FirstOrDefault(found => found is not null) is var (service, target))
             {
+                var subpath = uses.First().Mount.VolumeOptions?.Subpath is [_, ..] part ? $" and 'volume.subpath: {part}'" : "";
                 var problem = service.Spec.Mounts().FirstOrDefault(mount => mount.Target == target) switch
                 {
                     { } now when MountChecks.IsShipped(now) => $"{MountChecks.HiddenByFiles(target, name)}. ",
                     { Source: [_, ..] other } => $"{target} would mount {other} instead of the volume {name}. "
-                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}' there. " : ""),
+                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}'{subpath} there. " : ""),
                     _ => $"{target} would no longer be the volume {name}. ",
                 };
                 findings.Add(new($"services.{service.Key}.volumes", problem + remedy, IsRefusal: true));

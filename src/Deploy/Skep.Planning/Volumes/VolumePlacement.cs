@@ -159,6 +159,7 @@ internal sealed class VolumePlacement
             .Where(node => group.TrueForAll(service => service.Spec.Fits(node) && HasPlatform(service.Spec, node)))
             .Where(node => group.TrueForAll(service => (service.Home ?? node.ID) == node.ID))
             .OrderBy(node => HasCopy(node) != wantsCopy)
+            .ThenBy(node => node.IgnoresSubpaths() && group.Exists(service => service.Spec.HasSubpath()))
             .ThenBy(node => costOn(node).Violated)
             .ThenBy(SpareManagers.IsSpare)
             .ThenBy(node => !formerPins.Contains(node.ID))

@@ -46,7 +46,7 @@ internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer,
             if (open.Exists(slot => (ulong)slot.Count(task => task.HasFailed()) > seed.Job.TaskTemplate.RestartPolicy?.MaxAttempts)
                 || context.Clock.GetElapsedTime(began) > timeout)
                 return tasks.Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0) ?? "timed out";
-            context.Progress.Waiting($"copying the project's files into the volume {seed.Volume}");
+            context.Progress.Waiting($"preparing the volume {seed.Volume}");
         }
     }
 

@@ -122,6 +122,17 @@ public sealed class MovePlanTests
     }
 
     [Fact]
+    public void A_single_file_moves_only_to_an_engine_that_can_mount_it()
+    {
+        var file = Volume("data");
+        file.VolumeOptions = new() { Subpath = "file" };
+        Add("db", "n1", [], file);
+        _nodes[1].Description.Engine.EngineVersion = "20.10.24";
+        Assert.Equal("n3", Assert.Single(NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false).Plans).To.ID);
+        Assert.Contains("needs Docker 26", Assert.Throws<NodeRefusalException>(() => Plan("data", "w2")).Message);
+    }
+
+    [Fact]
     public void A_drained_node_is_activated_to_be_emptied()
     {
         Add("db", "", ["node.id==n1"], Volume("data"));

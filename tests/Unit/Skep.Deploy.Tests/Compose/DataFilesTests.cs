@@ -45,14 +45,35 @@ public sealed class DataFilesTests
         AssertIsData(_project.Translate(s_web).Services[0]);
     }
 
-    [Fact]
-    public void A_user_without_the_system_image_can_update_its_service_but_not_add_it()
+    [Theory]
+    [InlineData("app.db")]
+    [InlineData("app.db/settings")]
+    public void The_seed_job_of_a_killed_deployment_changes_nothing(string file)
     {
-        var admin = _project.Add("app.db", "").State;
-        _project.State = admin with { SystemImage = null };
-        Assert.Contains(_project.Translate(s_web).Findings, finding => finding.IsRefusal && finding.Text.Contains("add :ro"));
+        var first = _project.Add(file, "rows").Translate(s_web, Listed).Services[0];
+        var job = Assert.Single(first.Seeds).Job;
+        _project.State = _project.State with
+        {
+            Running = new Dictionary<string, ServiceSpec> { [job.Name] = job },
+            Volumes = first.Data.ToHashSet(),
+        };
+        var second = _project.Translate(s_web, Listed).Services[0];
+        Assert.Equal(Labels.VersionOf(first.Spec), Labels.VersionOf(second.Spec));
+        Assert.Equal(first.Seeds[0].Secrets[0].Name, Assert.Single(second.Seeds).Secrets[0].Name);
+    }
 
-        _project.State = admin;
+    [Fact]
+    public void A_listed_file_is_data_although_the_last_release_had_a_folder_there()
+    {
+        _project.Deploy(s_web, Listed);
+        _project.State = _project.State with { Released = _project.State.Running, Running = new Dictionary<string, ServiceSpec>() };
+        AssertIsData(_project.Add("app.db", "rows").Translate(s_web, Listed).Services[0]);
+    }
+
+    [Fact]
+    public void A_user_without_the_system_image_can_update_its_service()
+    {
+        _project.Add("app.db", "");
         var version = Labels.VersionOf(_project.Deploy(s_web).Services[0].Spec);
         _project.State = _project.State with { SystemImage = null };
         var update = _project.Translate(s_web);

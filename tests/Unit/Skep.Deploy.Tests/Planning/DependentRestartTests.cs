@@ -37,6 +37,15 @@ public sealed class DependentRestartTests : PlanFixture
     }
 
     [Fact]
+    public void The_deployment_after_an_interrupted_one_makes_up_for_the_restart()
+    {
+        var interrupted = Plan(WithVariable(s_db, "2"), s_web, s_proxy);
+        Run(interrupted.Services[0].Spec);
+        Releases.Add(new("shop", 2) { Previous = 1, Content = interrupted.Record });
+        Assert.Equal(["web"], Restarted(Plan(WithVariable(s_db, "2"), s_web, s_proxy)));
+    }
+
+    [Fact]
     public void A_stopped_service_is_left_alone()
     {
         var stopped = With(s_web, spec => spec.Mode.Replicated!.Replicas = 0);
@@ -49,7 +58,7 @@ public sealed class DependentRestartTests : PlanFixture
     public void The_restart_command_finds_the_dependents_in_the_stored_release()
     {
         Releases[0] = Releases[0] with { Content = ReleaseContent.Read("shop", ReleaseContent.Write(Releases[0].Content!)) };
-        Assert.Equal(["db", "web"], RestartPlan.WithDependents(["db"], Cluster));
+        Assert.Equal(["db", "web", "proxy"], RestartPlan.WithDependents(["db"], Cluster));
         Assert.Empty(RestartPlan.WithDependents([], Cluster));
     }
 

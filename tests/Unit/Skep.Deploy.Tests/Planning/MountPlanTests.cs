@@ -114,6 +114,20 @@ public sealed class MountPlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_new_data_file_goes_to_an_engine_that_can_mount_it_and_needs_a_seed()
+    {
+        (Nodes[0].Description.Engine.EngineVersion, Nodes[1].Description.Engine.EngineVersion) = ("20.10.24", "26.1.5");
+        var unseeded = With(s_db, spec => spec.Mounts()[0].VolumeOptions = new() { Subpath = "file", NoCopy = true });
+        Assert.Contains("would lack the file", Refusal(Plan(unseeded)), StringComparison.Ordinal);
+
+        var plan = Plan(unseeded with { Seeds = [new(s_db.Data[0], new(), [], null)] });
+        Assert.Equal("w2", plan.Services[0].Node?.Hostname);
+        Apply(plan);
+        Remove(s_db.Name);
+        Assert.Empty(Plan(unseeded).Refusals);
+    }
+
+    [Fact]
     public void A_constraint_that_points_to_another_copy_is_told_so()
     {
         Deploy(s_db);
