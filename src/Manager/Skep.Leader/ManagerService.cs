@@ -154,8 +154,16 @@ public sealed class ManagerService(
         if (_term is not null || others is null || input.StaysHere)
             return await TakeAsync(input, cancellation);
         var answer = await others.SubmitAsync(input, cancellation);
-        // A caller must be able to read its own writes on this manager.
-        await store.WaitForVersionAsync(answer.Version, cancellation);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _work.Ending);
+        try
+        {
+            // A caller must be able to read its own writes on this manager.
+            await store.WaitForVersionAsync(answer.Version, ended.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // The write is done. This manager has stopped, as after its demotion, and serves no more reads.
+        }
         return answer.Value;
     }
 

@@ -23,6 +23,10 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "slow")]
+    public void A_write_through_a_manager_that_is_being_demoted_gets_its_answer() => Hold(11600489, 1);
+
+    [Fact]
+    [Trait("Category", "slow")]
     public void A_global_job_runs_once_on_a_node_when_a_new_leader_has_an_earlier_time() => Hold(11501849, 1);
 
     [Fact]
