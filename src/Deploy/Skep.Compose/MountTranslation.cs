@@ -196,7 +196,11 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             Source = folder.Volume,
             Target = mounted.Target,
             ReadOnly = mounted.ReadOnly,
-            VolumeOptions = new() { Labels = Labels.Of(context.Project.Name), Subpath = folder is DataFile ? VolumeLabels.SingleFile : "" },
+            VolumeOptions = new()
+            {
+                Labels = Labels.Of(context.Project.Name),
+                Subpath = folder is DataFile ? VolumeLabels.SingleFile : "",
+            },
         };
         if (folder.Note is { } note)
             context.Warn("volumes", note);
