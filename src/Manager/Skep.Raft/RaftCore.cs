@@ -88,8 +88,9 @@ internal sealed class RaftCore
     public void Campaign() => Stand(Config.PreVote ? ElectionKind.PreVote : ElectionKind.Vote);
 
     /// <summary>
-    /// The connection to the leader broke, so the leader may be dead, and this member stands for election at once. With pre-votes a false alarm does no harm: members
-    /// that still hear the leader refuse, and its next heartbeat ends the attempt. Without pre-votes it would depose a working leader.
+    /// The connection to the leader broke, so the leader may be dead, and this member stands for election at once.
+    /// With pre-votes a false alarm does no harm: members that still hear the leader refuse, and its next heartbeat ends
+    /// the attempt. Without pre-votes it would depose a working leader.
     /// </summary>
     public void LostConnection(ulong id)
     {

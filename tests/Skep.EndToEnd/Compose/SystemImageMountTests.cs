@@ -90,7 +90,8 @@ public sealed class SystemImageMountTests : IAsyncLifetime
         var refusal = await _folder.DeployAsync(Project);
         Assert.Equal(1, refusal.ExitCode);
         Assert.Matches(
-            @"compose\.yaml:6: services\.web\.volumes: /etc/geo\.db is too large .* needs Docker 26\. Upgrade the engine, or mount the file's folder",
+            @"compose\.yaml:6: services\.web\.volumes: /etc/geo\.db is too large .* needs Docker 26\. "
+                + "Upgrade the engine, or mount the file's folder",
             refusal.Err);
         Assert.Equal(before, await StateAsync());
         Assert.Equal([sum], await ExecAsync("sha256sum </etc/geo.db"));

@@ -148,7 +148,11 @@ public sealed class TranslationTests
             "db": { "image": "db:1", "volumes": [{ "type": "bind", "source": "/srv/media", "target": "/media", "bind": { "create_host_path": true } }, { "type": "bind", "source": "/srv/settings/db.conf", "target": "/db.conf", "read_only": true }] }
             """, """, "networks": { "default": { "name": "shop_default", "driver_opts": { "com.docker.network.bridge.name": "br0" } } }""");
         Assert.DoesNotContain(deployment.Findings, finding => finding.IsRefusal);
-        Assert.Equal(["networks.default.driver_opts", "services.db.volumes", "services.web.cpu_shares", "services.web.deploy.resources.limits.shares", "services.web.healthcheck.colour", "services.web.networks.priority"],
+        Assert.Equal(
+            [
+                "networks.default.driver_opts", "services.db.volumes", "services.web.cpu_shares",
+                "services.web.deploy.resources.limits.shares", "services.web.healthcheck.colour", "services.web.networks.priority",
+            ],
             deployment.Findings.Select(finding => finding.Place).Order(StringComparer.Ordinal));
         Assert.Equal(["db"], deployment.Services.Single(service => service.Key == "web").RestartsWith);
     }

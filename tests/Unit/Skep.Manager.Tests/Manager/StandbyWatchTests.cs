@@ -17,7 +17,15 @@ public sealed class StandbyWatchTests
     public async Task A_standby_hears_of_its_promotion_after_any_failure_and_knows_the_newest_managers_then(int stored)
     {
         SwarmPeer[] peers = [new(1, "a:1"), new(2, "b:1")];
-        var file = new SwarmFile { ManagerId = "m", RaftId = 0, Standby = true, ListenAddr = "m:1", AdvertiseAddr = "m:1", Peers = peers[..stored] };
+        var file = new SwarmFile
+        {
+            ManagerId = "m",
+            RaftId = 0,
+            Standby = true,
+            ListenAddr = "m:1",
+            AdvertiseAddr = "m:1",
+            Peers = peers[..stored],
+        };
         var notes = new SwarmNotes(_ => { }, file);
         var promoted = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var watch = new StandbyWatch(notes, new Host(), TimeProvider.System, NullLogger.Instance);
