@@ -31,15 +31,16 @@ internal sealed class ServiceUpdate
     private readonly ulong _parallelism;
     private readonly Dictionary<string, SlotKey> _starting = [];
     private readonly PriorityQueue<SlotKey, DateTimeOffset> _delays = new();
-    private readonly Queue<TaskRecord> _arrived = [];
+    private readonly Queue<string> _arrived = [];
     private readonly Queue<TaskRecord> _ended = [];
     private readonly Dictionary<string, DateTimeOffset?> _updatedTasks = [];
     private readonly HashSet<string> _failedTasks = [];
+    private DateTimeOffset? _lastArrival;
     private DateTimeOffset? _monitorUntil;
 
     /// <param name="outdated">The slots to update, in order.</param>
-    /// <param name="earlier">The update that this one continues; null: it begins now.</param>
-    public ServiceUpdate(Wire.Service service, Queue<SlotKey> outdated, RestartSupervisor restarts, ServiceUpdate? earlier = null)
+    /// <param name="began">The start of the update that this one continues; null: it begins now.</param>
+    public ServiceUpdate(Wire.Service service, Queue<SlotKey> outdated, RestartSupervisor restarts, DateTimeOffset? began)
     {
         _serviceId = service.Id;
         Spec = service.Spec;
@@ -50,12 +51,16 @@ internal sealed class ServiceUpdate
         _isRollback = service.UpdateStatus?.State == UpdateState.RollbackStarted;
         _config = ConfigOf(service);
         _parallelism = _config.Parallelism == 0 ? (ulong)_total : _config.Parallelism;
-        if (earlier is not null)
-            _delays.EnqueueRange(earlier._delays.UnorderedItems);
+        Began = began;
     }
+
+    /// <summary>When the update began. A change of the service resets the time in its status, but not this one.</summary>
+    public DateTimeOffset? Began { get; private set; }
 
     /// <summary>The spec to which the update leads.</summary>
     public Wire.ServiceSpec Spec { get; }
+
+    private TimeSpan Delay => ServiceDefaults.Positive(_config.Delay) ?? TimeSpan.Zero;
 
     /// <summary>True if more slots may be updated now. A slot counts until the delay after it has passed.</summary>
     private bool HasFreeWorker => (ulong)(_starting.Count + _delays.Count) < _parallelism;
@@ -74,17 +79,10 @@ internal sealed class ServiceUpdate
     public bool Note(TaskChange change)
     {
         var id = change.Either.Id;
-        var isStarting = _starting.ContainsKey(id);
-        if (change.New is not { } task)
-        {
-            // The task was deleted, so there is nothing to wait for.
-            if (isStarting)
-                _arrived.Enqueue(change.Old!);
-            return isStarting;
-        }
-        if (isStarting && task.State >= Wire.TaskState.Running)
-            _arrived.Enqueue(task);
-        if (task.IsTerminal && _updatedTasks.ContainsKey(id))
+        // A deleted task leaves nothing to wait for.
+        if (_starting.ContainsKey(id) && change.New is null or { State: >= Wire.TaskState.Running })
+            _arrived.Enqueue(id);
+        if (change.New is { IsTerminal: true } task && _updatedTasks.ContainsKey(id))
             _ended.Enqueue(task);
         return _arrived.Count > 0 || _ended.Count > 0;
     }
@@ -97,10 +95,11 @@ internal sealed class ServiceUpdate
             return Complete(batch, service);
         if (service.UpdateStatus is null)
             service = SetStatus(batch, service, UpdateState.Updating, "update in progress");
+        Began ??= batch.Now;
         do
         {
-            while (!batch.Exhausted && _arrived.TryDequeue(out var task))
-                Arrived(batch, task);
+            while (!batch.Exhausted && _arrived.TryDequeue(out var id))
+                Arrived(batch, id);
             while (_ended.TryDequeue(out var task))
             {
                 if (IsOneFailureTooMany(batch, task))
@@ -153,24 +152,28 @@ internal sealed class ServiceUpdate
         _updatedTasks[present.Id] = null;
         _starting[present.Id] = slot;
         if (present.State >= Wire.TaskState.Running)
-            _arrived.Enqueue(present);
+            _arrived.Enqueue(present.Id);
     }
 
     /// <summary>Handles a new task that runs or has failed. Its slot is done, and the next one begins after the delay.</summary>
-    private void Arrived(TaskBatch batch, TaskRecord task)
+    private void Arrived(TaskBatch batch, string id)
     {
-        if (!_starting.Remove(task.Id, out var slot))
+        if (!_starting.Remove(id, out var slot))
             return;
-        _updatedTasks[task.Id] = batch.Now;
+        var task = batch.State.Tasks.Find(id);
+        // It may have arrived under an earlier leader, whose clock may be ahead.
+        var arrival = task?.StatusTime() is { } time && time < batch.Now ? time : batch.Now;
+        _updatedTasks[id] = arrival;
+        _lastArrival = _lastArrival > arrival ? _lastArrival : arrival;
         // A task may run although it was told to stop (its node was down and has returned). Such a task replaces no other.
         if (_config.Order == UpdateOrder.StartFirst && task is { State: Wire.TaskState.Running, DesiredState: <= Wire.TaskState.Running })
         {
             batch.SetDesired(
-                batch.State.Tasks.InSlot(_serviceId, slot).Where(other => other.Id != task.Id && other.DesiredState <= Wire.TaskState.Running),
+                batch.State.Tasks.InSlot(_serviceId, slot).Where(other => other.Id != id && other.DesiredState <= Wire.TaskState.Running),
                 Wire.TaskState.Shutdown);
         }
-        if (ServiceDefaults.Positive(_config.Delay) is { } delay && delay > TimeSpan.Zero)
-            _delays.Enqueue(slot, batch.Now + delay);
+        if (Delay > TimeSpan.Zero)
+            _delays.Enqueue(slot, arrival + Delay);
     }
 
     private bool IsOneFailureTooMany(TaskBatch batch, TaskRecord task) =>
@@ -213,9 +216,8 @@ internal sealed class ServiceUpdate
         if (_monitorUntil is null)
         {
             var monitor = ServiceDefaults.MonitorOf(_config);
-            var delay = ServiceDefaults.Positive(_config.Delay) ?? TimeSpan.Zero;
             // The monitoring time must be longer than the delay, so that the last tasks are watched through it.
-            _monitorUntil = batch.Now + (delay >= monitor ? delay + TimeSpan.FromSeconds(1) : monitor);
+            _monitorUntil = (_lastArrival + Delay ?? batch.Now) + (Delay >= monitor ? Delay + TimeSpan.FromSeconds(1) : monitor);
         }
         return batch.Now >= _monitorUntil ? Complete(batch, service) : UpdateProgress.Waiting;
     }

@@ -7,8 +7,9 @@ namespace Skep.Leader.Updating;
 /// mode provides the slots.
 /// </summary>
 /// <remarks>
-/// A new leader needs nothing from here: it finds the outdated tasks and the update status in the state, and begins again from there. As in stock Docker, it forgets
-/// the failures that the old leader counted. Cost: O(1) per task event, O(tasks of the slot) per slot replaced.
+/// A new leader needs nothing from here: it finds the update's status and tasks in the state. Delays and monitoring count from the times
+/// of those tasks. As in stock Docker, it forgets the failures that the old leader counted. Cost: O(1) per task event, O(tasks of the slot)
+/// per slot replaced.
 /// </remarks>
 public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
 {
@@ -87,20 +88,25 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
         if (state is Wire.UpdateStatus.Types.UpdateState.Paused or Wire.UpdateStatus.Types.UpdateState.RollbackPaused)
             return;
         var comparison = new TaskComparison(_state, service);
-        // A label or another number of replicas changes no task: the update goes on with the slots that are under way, and with its delays.
+        // A label or another number of replicas changes no task: the update goes on, as it does under a new leader.
         var earlier = present?.LeadsTo(service) == true ? present : null;
         var unfinished = earlier is not null || IsUnfinished(service);
-        // Slots that were being updated come first, and are waited for like the others. So an update that a new leader continues never has more slots under way than allowed.
+        var began = earlier?.Began ?? (IsUnfinished(service) ? service.UpdateStatus!.StartedAt?.ToDateTimeOffset() : null);
+        bool IsDone(IReadOnlyList<TaskRecord> slot) =>
+            slot is [{ State: Wire.TaskState.Running, IsWanted: true } task] && task.CreatedAt >= began && !comparison.IsOutdated(task);
+        // Slots that have their new task come first, and are waited for and monitored like the others. So an update that is continued
+        // never has more slots under way than allowed.
         var queue = new Queue<SlotKey>(slots
-            .Where(slot => comparison.IsOutdated(slot) || (unfinished && IsUnderWay(comparison, slot)))
-            .OrderByDescending(slot => IsUnderWay(comparison, slot))
+            .Where(slot => comparison.IsOutdated(slot) || IsDone(slot) || (unfinished && IsUnderWay(comparison, slot)))
+            .OrderByDescending(IsDone)
+            .ThenByDescending(slot => IsUnderWay(comparison, slot))
             // An interrupted start-first update has left an extra task in its slot, and the other slots may need that room.
             .ThenByDescending(slot => slot.Count)
             .ThenBy(slot => slot[0].Slot)
             .Select(slot => slot[0].SlotKey));
         if (queue.Count == 0 && !unfinished)
             return;
-        _updates[service.Id] = new ServiceUpdate(service, queue, restarts, earlier);
+        _updates[service.Id] = new ServiceUpdate(service, queue, restarts, began);
         _ready.Add(service.Id);
     }
 
