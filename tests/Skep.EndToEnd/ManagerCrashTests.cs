@@ -29,6 +29,27 @@ public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
     }
 
     [Fact]
+    public async Task A_task_waits_for_its_health_check_although_its_engine_reconnects()
+    {
+        OnlySkepd("a stock manager dies with its engine");
+        (string Name, string Options)[] services =
+            [("template", "--hostname web.{{.Task.ID}}"), ("volume", "--mount type=volume,dst=/data,volume-nocopy=true")];
+        foreach (var (name, options) in services)
+            await Cluster.Docker($"{Create} --name {name} --mode global {options} --health-cmd false --health-interval 1h box:1 sleep 1d");
+        async Task<int> Starting() => (await Cluster.Docker("service ps template volume --format {{.CurrentState}}")).Lines
+            .Count(state => state.StartsWith("Starting", StringComparison.Ordinal));
+        await Eventually.SeeAsync("all tasks to start", 60, Starting, count => count == 4);
+        foreach (var (host, name) in from host in (string[])["h1", "h2"] from service in services select (host, service.Name))
+            await Eventually.SeeAsync($"{name} to run on {host}", 60, () => Cluster.Containers(host, name), ids => ids.Length == 1);
+        await Cluster.Hosts.Kill("h1", "skepd");
+        await Cluster.Peer.Start(Cluster.Hosts);
+        await Cluster.EveryEngineHears();
+        // An engine repeats an interrupted start after a second, and would then report the task as running.
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        Assert.Equal(4, await Starting());
+    }
+
+    [Fact]
     public async Task Kill_9_in_the_middle_of_work_loses_nothing_that_was_answered()
     {
         OnlySkepd("a stock manager dies with its engine");

@@ -65,8 +65,19 @@ internal sealed class AssignmentSet(TaskMessages messages, string nodeId, Urgent
         if (told is null && !task.IsTerminal)
             AddDependencies(state, task, changes);
         urgent.Told(state, task);
-        changes.Add(Change(new OutgoingAssignment { Task = messages.Make(state, task, _isTrusted) }, Action.Update));
+        var change = Change(new OutgoingAssignment { Task = messages.Make(state, task, _isTrusted) }, Action.Update);
+        changes.Add(change);
+        if (task.State == Wire.TaskState.Assigned && IsRewrittenByEngine(task.Spec))
+            changes.Add(change);
     }
+
+    /// <summary>
+    /// An engine expands templates and volume options in its copy of a new task, so the same task later looks changed. After a
+    /// reconnection it would stop waiting for the health check, and report the task as running. Listing the task twice in its first
+    /// message replaces that copy before any work begins.
+    /// </summary>
+    private static bool IsRewrittenByEngine(TaskSpecRecord spec) =>
+        spec.Encoded.Span.IndexOf("{{"u8) >= 0 || spec.Spec.Container?.Mounts.Any(mount => mount.VolumeOptions is not null) == true;
 
     private void Remove(string taskId, TaskSpecRecord spec, List<OutgoingChange> changes)
     {

@@ -51,6 +51,23 @@ public sealed class AssignmentSetTests
         Assert.Equal(["www"], attachment.Aliases);
     }
 
+    [Theory]
+    [InlineData("""{"hostname": "web.{{.Task.ID}}"}""", 2)]
+    [InlineData("""{"env": ["NODE={{.Node.ID}}"]}""", 2)]
+    [InlineData("""{"mounts": [{"target": "/data", "volumeOptions": {}}]}""", 2)]
+    [InlineData("""{"hostname": "web", "env": ["A=B"], "mounts": [{"target": "/data"}]}""", 1)]
+    public void A_new_task_that_the_engine_rewrites_is_listed_twice(string container, int times)
+    {
+        var service = Batches.Service("web", "box:1");
+        service.PutService.Service.Spec.Task.Container.MergeFrom(Wire.ContainerSpec.Parser.ParseJson(container));
+        Apply(service, Batches.Tasks("web", 1), Batches.Assign("web-1", "n1"));
+        var changes = Told("web-1");
+        Assert.Equal(Enumerable.Repeat(changes[0], times), changes);
+
+        Apply(Status("web-1", Wire.TaskState.Starting));
+        Assert.Single(new AssignmentSet(new TaskMessages(), "n1", _urgent).Everything(_state));
+    }
+
     [Fact]
     public void What_the_node_itself_reported_is_not_told_back()
     {
