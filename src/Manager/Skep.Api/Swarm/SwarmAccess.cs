@@ -41,6 +41,7 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         LocalNodeState.Inactive => NotInSwarm,
         LocalNodeState.Locked => Locked,
         LocalNodeState.Active when IsWorker => Worker,
+        LocalNodeState.Error when lifecycle.Status.Error is [_, ..] error => $"This node is not a swarm manager: {error}",
         _ => Preparing,
     });
 

@@ -25,6 +25,15 @@ public sealed class ClusterEndpointsTests
     }
 
     [Fact]
+    public async Task A_removed_manager_names_the_cause()
+    {
+        await using var host = await SwarmHost.StartOutsideAsync();
+        host.Status = new SwarmStatus(LocalNodeState.Error, Error: "this node was removed from the swarm");
+        Assert.Equal("This node is not a swarm manager: this node was removed from the swarm",
+            await host.RefusedAsync(HttpStatusCode.ServiceUnavailable, "GET", "/nodes"));
+    }
+
+    [Fact]
     public async Task A_locked_manager_asks_for_the_key()
     {
         await using var host = await SwarmHost.StartOutsideAsync();
