@@ -31,7 +31,8 @@ public sealed class RollingUpdateTests
         return id;
     }
 
-    internal static int Count(LoopHarness harness, string service, string image) => harness.ActiveTasksOf(service).Count(t => t.Image() == image);
+    internal static int Count(LoopHarness harness, string service, string image) =>
+        harness.ActiveTasksOf(service).Count(t => t.Image() == image);
 
     internal static Wire.UpdateStatus Status(LoopHarness harness, string service) => harness.State.Services[service].UpdateStatus;
 
