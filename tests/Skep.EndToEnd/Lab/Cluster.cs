@@ -32,7 +32,7 @@ public sealed class Cluster : IAsyncLifetime
 
     /// <summary>The docker command of the tests: DOCKER_CLI, or the one that fits the engines.</summary>
     public static string DockerCli { get; } = Environment.GetEnvironmentVariable("DOCKER_CLI")
-        ?? (Hosts.DefaultEngine is "newest" or "28" ? Hosts.NewerDockerCli : Hosts.SystemDockerCli);
+        ?? (Hosts.DefaultEngine is "newest" or "28" or ['/', ..] ? Hosts.NewerDockerCli : Hosts.SystemDockerCli);
 
     /// <summary>See <see cref="Hosts.StartEngine"/>.</summary>
     public string? EngineVersion { get; init; }

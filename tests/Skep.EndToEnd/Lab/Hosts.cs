@@ -47,7 +47,7 @@ public sealed class Hosts : IAsyncDisposable
 
     /// <summary>Starts a stock engine on a host and loads the image box:1 into it.</summary>
     /// <param name="host">Which host.</param>
-    /// <param name="version">"20", "26", "28" or "newest"; null for <see cref="DefaultEngine"/>.</param>
+    /// <param name="version">"20", "26", "28", "newest" or a folder; null for <see cref="DefaultEngine"/>.</param>
     public async Task StartEngine(string host, string? version = null)
     {
         await Netlab(180, "engine", host, version ?? DefaultEngine);
