@@ -47,7 +47,9 @@ public sealed class RegistryTests(Cluster cluster) : ClusterTest(cluster)
             await Cluster.Docker("service scale -d private=0");
             await Eventually.SeeAsync("the image to be removed", 30, () => Cluster.TryDocker($"rmi -f {Registry}/box:1"), removal => removal.ExitCode == 0);
             await Cluster.Docker("service scale -d private=1");
-            await Eventually.SeeAsync("a task without its image", 30, async () => (await Cluster.Docker("service ps --no-trunc --format {{.Error}} private")).Out, errors => errors.Contains("No such image", StringComparison.Ordinal));
+            await Eventually.SeeAsync("a task without its image", 30,
+                async () => (await Cluster.Docker("service ps --no-trunc --format {{.Error}} private")).Out,
+                errors => errors.Contains("No such image") || errors.Contains("failed to resolve reference"));
 
             var login = (await SkepTool.TryWith("second\n", "-H", Cluster.Peer.Socket(Cluster.Hosts), "login", "-u", "ann", Registry)).OrFail();
             Assert.Equal($"1 service has new credentials for {Registry}", login.Out.Trim());

@@ -73,6 +73,7 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
         var client = new AutomationClient(_world);
         var teams = _world.Options.MovingAgents > 0 ? new NamespaceClient(_world) : null;
         var placement = _world.Options.Seed % 3 == 2 ? new PlacementClient(_world) : null;
+        var pauses = _world.Options.Seed % 3 == 0 ? new PauseClient(_world) : null;
         while (true)
         {
             await _world.Loop.Delay(TimeSpan.FromSeconds(6) * _random.NextDouble());
@@ -83,6 +84,8 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
                 await CallAsync(new(teams.Next(Truth)));
             if (placement is not null && _random.Next(30) == 0)
                 await CallAsync(new(placement.NextWithPacking(Truth)));
+            if (pauses is not null && _random.Next(5) == 0)
+                await CallAsync(new(pauses.Next(Truth)));
             if (_random.Next(100) == 0)
                 await BreakAsync();
         }

@@ -53,6 +53,8 @@ internal sealed class Run(RunOptions options)
             _world.Loop.Start(new AffinityClient(_world).RunAsync);
         if (options.HasPriorities)
             _world.Loop.Start(new PlacementClient(_world).RunAsync);
+        if (options.HasPauses)
+            _world.Loop.Start(new PauseClient(_world).RunAsync);
         if (options.HasVolumeRecords)
             _world.Loop.Start(new VolumeClient(_world).RunAsync);
         if (options.HasUsers)

@@ -27,6 +27,9 @@ internal sealed record RunOptions
     /// <summary>In one seed of seven, a service of low priority fills the cluster.</summary>
     public bool HasPriorities => Seams == Seams.None && Seed % 7 == 2;
 
+    /// <summary>One seed in five pauses services and rolls them back, on nodes for which others wait.</summary>
+    public bool HasPauses => Seams == Seams.None && Seed % 5 == 1;
+
     /// <summary>In one seed of five, ticks seem late, so that leaders may be silent for longer.</summary>
     public int TickLateness => Seams == Seams.None && Seed % 5 == 0 ? 2 + (Seed / 5 % 5) : 1;
 

@@ -20,6 +20,7 @@ internal sealed class World
         Witness.Invariants.AddRange([new OneTaskPerSlot(), new AddressesGivenOnce(), new PortsPublishedOnce(), new ResourcesFit(), new SubnetsRest(), new NoForeignNode(Faults)]);
         Witness.Invariants.Add(new TasksFollowRecords(Faults));
         Witness.Invariants.Add(new RivalsStayApart(Faults));
+        Witness.Invariants.Add(new StoppedServicesKeepRoom(Faults));
         Witness.Invariants.AddRange([new MovesCostNothing(Faults), new RunsHappenOnce(), new EvictionsFollowPriorities(Faults)]);
         Leaders = new OneLeaderPerTerm(this);
         Statuses = new AnsweredStatuses(this);

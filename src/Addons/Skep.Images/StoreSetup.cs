@@ -153,7 +153,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         {
             var lacksImage = SystemImage.TagOf(spec.TaskTemplate.ContainerSpec!.Image) is not null
                 && (await api.Tasks.ListAsync(cancellation, Filter.Stack(StoreService.Stack)))
-                    .Any(task => task.Error() == TaskError.NoSuchImage);
+                    .Any(TaskErrors.LacksImage);
             var message = lacksImage
                 ? $"{e.Message}. If a node lacks the system image, add the node to cluster.yaml "
                     + "and run 'skep apply', or run: skep monitor image | ssh NODE docker load"

@@ -51,10 +51,9 @@ internal static class WhyCommand
                 throw;
             return ProjectStatus.Why(project);
         }
-        var choice = await TaskChoice.FindAsync(api, await names.ExpandAsync(name, allowsProject: false, cancellation), cancellation);
-        if (!choice.IsService && choice.Tasks.Count == 0)
-            throw new CommandException($"{choice.ServiceName} has no task '{choice.Name}'. See: docker service ps {choice.ServiceName}");
+        var fullName = await names.ExpandAsync(name, allowsProject: false, cancellation);
+        var (serviceId, task) = await TaskChoice.IdentifyAsync(api, fullName, cancellation);
         var view = await ClusterViews.OpenAsync(api, cancellation);
-        return await view.WhyAsync(choice.ServiceId, choice.IsService ? "" : choice.Tasks[0].Name, cancellation);
+        return await view.WhyAsync(serviceId, task, cancellation);
     }
 }

@@ -62,6 +62,9 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
     /// <summary>The first host port that is in use.</summary>
     public int Port { get; init; }
 
+    /// <summary>Who has the resources or the port, for people; empty if that is not known.</summary>
+    public string Users { get; init; } = "";
+
     /// <param name="failed">The constraints that the node does not meet.</param>
     public static NodeObstacle Of(IReadOnlyList<Constraint> failed)
     {
@@ -81,8 +84,9 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
 
     private static NodeObstacle ParseOne(string text) =>
         Array.Find([Down, NotResponding, Drained, Paused], known => known.Text == text)
-        ?? (HostAccessPattern().IsMatch(text)
-            ? new(ObstacleKind.HostAccess, text)
+        ?? (HostAccessPattern().IsMatch(text) ? new(ObstacleKind.HostAccess, text)
+            : ResourcesPattern().IsMatch(text) ? new(ObstacleKind.Resources, text)
+            : HostPortPattern().IsMatch(text) ? new(ObstacleKind.HostPort, text)
             : WithLabels(text, [.. text.Split(And).Select(ParseLabel)]));
 
     private static LabelRule? ParseLabel(string text) => LabelPattern().Match(text) is { Success: true } match
@@ -96,6 +100,12 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
 
     [GeneratedRegex(@"^(?:(?<lacks>lacks)|has) the label (?<name>[^=]+)=(?<value>.*)\z")]
     private static partial Regex LabelPattern();
+
+    [GeneratedRegex(@"^lacks ([\d.]+ (CPUs|[MG]iB of memory)|\S*\z)")]
+    private static partial Regex ResourcesPattern();
+
+    [GeneratedRegex(@"^has port [\d, ]+ in use\z")]
+    private static partial Regex HostPortPattern();
 
     [GeneratedRegex("^lacks (host access|the device |(an|the) NVIDIA GPU)")]
     private static partial Regex HostAccessPattern();

@@ -36,12 +36,19 @@ public static class RecordLabels
     public const string Lease = "lease";
     public const string Backup = "backup";
 
+    /// <summary>The kinds of lease that last for a whole deployment, and for a whole volume command.</summary>
+    public const string ProjectLease = "project";
+    public const string DataLease = "data";
+
     private const int MaxNameLength = 64;
     private const int HashLength = 8;
 
     /// <summary>Whether a name from a record can stand in a command. A deployer may have written any text there.</summary>
     public static bool IsPlainName(string name) => name is [var first, ..] && char.IsAsciiLetterOrDigit(first)
         && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.');
+
+    /// <summary>The name of a lease's config.</summary>
+    public static string LeaseOf(string kind, string subject) => NameOf(subject, $"{kind}.{Lease}");
 
     /// <summary>The config's name. Config names are short and ignore case, so other subjects get a hash.</summary>
     public static string NameOf(string subject, string suffix)

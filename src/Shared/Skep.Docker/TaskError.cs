@@ -21,7 +21,7 @@ public enum TaskError
     MissingBindSource,
 
     /// <summary>The node does not have the image, and could not pull it.</summary>
-    NoSuchImage,
+    MissingImage,
 
     /// <summary>The command was sh, and the image has none.</summary>
     MissingShell,
@@ -31,9 +31,6 @@ public enum TaskError
 
     /// <summary>The detail is the port.</summary>
     PortInUse,
-
-    /// <summary>The registry has refused the pull, or does not have the image.</summary>
-    PullRefused,
 
     MountNotShared,
 
@@ -105,11 +102,9 @@ public static partial class TaskErrors
         (TaskError.MissingWrapper, MissingWrapper()),
         (TaskError.GrantFailed, GrantFailed()),
         (TaskError.MissingBindSource, MissingBindSource()),
-        (TaskError.NoSuchImage, NoSuchImage()),
         (TaskError.MissingShell, MissingShell()),
         (TaskError.NonZeroExit, NonZeroExit()),
         (TaskError.PortInUse, PortInUse()),
-        (TaskError.PullRefused, PullRefused()),
         (TaskError.MountNotShared, MountNotShared()),
         (TaskError.MissingRuntime, MissingRuntime()),
         (TaskError.CommandNotExecutable, CommandNotExecutable()),
@@ -117,6 +112,7 @@ public static partial class TaskErrors
         (TaskError.WrongArchitecture, WrongArchitecture()),
         (TaskError.UnknownUser, UnknownUser()),
         (TaskError.DiskFull, DiskFull()),
+        (TaskError.MissingImage, MissingImage()),
         (TaskError.MissingAttachment, MissingAttachment()),
         (TaskError.NoSuchContainer, NoSuchContainer()),
         (TaskError.DamagedImage, DamagedImage()),
@@ -125,6 +121,11 @@ public static partial class TaskErrors
     public static TaskError Error(this Types.Task task) => Classify(task.Status.Err);
 
     public static TaskError Classify(string message) => PatternOf(message).Kind;
+
+    public static bool LacksImage(this Types.Task task) => LacksImage(task.Status.Err);
+
+    /// <summary>Whether the node could not get the image. The kind may name a cause, such as a full disk.</summary>
+    public static bool LacksImage(string message) => MissingImage().IsMatch(message);
 
     public static TaskErrorInfo Parse(string message)
     {
@@ -161,9 +162,6 @@ public static partial class TaskErrors
     [GeneratedRegex(@"cannot grant host access: (?<detail>.*?)(?:: unknown)?$")]
     private static partial Regex GrantFailed();
 
-    [GeneratedRegex("No such image", RegexOptions.IgnoreCase)]
-    private static partial Regex NoSuchImage();
-
     [GeneratedRegex("\"(?<detail>sh)\": executable file not found")]
     private static partial Regex MissingShell();
 
@@ -174,8 +172,13 @@ public static partial class TaskErrors
         + @"|failed to bind host port (?:for )?[\d.]+:(?<detail>\d+)\S*: address already in use")]
     private static partial Regex PortInUse();
 
-    [GeneratedRegex("pull access denied|manifest unknown|not found: manifest|unauthorized|manifest for", RegexOptions.IgnoreCase)]
-    private static partial Regex PullRefused();
+    /// <summary>Since 29.7, engines report the pull's own error. The second line is containerd's store, the rest the classic one.</summary>
+    [GeneratedRegex("No such image|pull access denied|no matching manifest|error from registry"
+        + "|failed to resolve reference|failed to copy: |failed commit on ref|failed to extract layer|no match for platform"
+        + @"|^(Get|Head) ""?https?://\S+/v2/|^(denied|unauthorized|toomanyrequests|name unknown|unknown blob)\b|manifest (unknown|for)"
+        + "|^received unexpected HTTP status|^error pulling image|^failed to register layer|layer verification failed",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex MissingImage();
 
     [GeneratedRegex("is not a shared or slave mount")]
     private static partial Regex MountNotShared();
@@ -186,7 +189,7 @@ public static partial class TaskErrors
     [GeneratedRegex("exec: \"(?<detail>[^\"]+)\": (?:stat [^:]*: no such file|executable file not found|no such file)")]
     private static partial Regex MissingCommand();
 
-    [GeneratedRegex("exec format error")]
+    [GeneratedRegex("exec format error|no matching manifest|no match for platform")]
     private static partial Regex WrongArchitecture();
 
     [GeneratedRegex(@"unable to find (?:user|group) (?<detail>[^\s:]+)")]

@@ -9,6 +9,9 @@ public static class VolumeLabels
     /// <summary>Of such a service, while its data may be half restored: the volume. Only a complete restore starts it.</summary>
     public const string Restoring = "skep.volume.restoring";
 
+    /// <summary>Of the job that tries a node for a service: that service's ID. The job may use the room that the service holds.</summary>
+    public const string TrialOf = "skep.volume.trial-of";
+
     /// <summary>Of a service that skep rollback --with-data has scaled to 0: the release that is to start it.</summary>
     public const string DataRollback = $"{RecordLabels.Prefix}data-rollback";
 

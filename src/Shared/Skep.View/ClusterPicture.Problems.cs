@@ -63,7 +63,9 @@ public abstract partial class ClusterPicture
         var odd = TasksOfService(serviceId, faults: true).Rows.Where(row => !HasEndedWithEngine(row.State, row.NodeId, row.Created));
         foreach (var row in odd.Where(row => task.Length == 0 || row.Name == task))
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
-        var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
+        // Most answers need none of these, and sorting those of a large service takes long.
+        var all = new[] { serviceId }.SelectMany(id => TasksOfService(id, faults: false).Rows)
+            .Where(row => task.Length == 0 || row.Name == task);
         var about = CaseOf(service, groups.ToList()) with { IsVerbose = true, Tasks = () => all };
         Problem[] paused = service.Wanted == 0 && (DataProblems.RollingBack(service) ?? Data.Paused(serviceId)) is { } pause ? [pause] : [];
         // Scaling it up would not help.

@@ -34,8 +34,7 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
         {
             TaskError.NonZeroExit when error.Number is { } code => OfExit(service, needs, code, error.IsUnhealthy),
             TaskError.PortInUse when error.Number is { } port => OfPort(about, port, node),
-            TaskError.NoSuchImage or TaskError.PullRefused =>
-                RegistryProblems.CauseOf(task, needs) ?? OfImage(service, needs, task, rollback),
+            TaskError.MissingImage => RegistryProblems.CauseOf(task, needs) ?? OfImage(service, needs, task, rollback),
             TaskError.MissingBindSource => new(
                 Cause.MissingBindSource, $"the bind mount source {error.Detail} does not exist on {node}",
                 $"create it on each node that may run {service.Name}: {Run.AsAdmin($"mkdir -p {ShellWord.Quote(error.Detail)}")}"),
@@ -56,7 +55,7 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
             TaskError.DiskFull => new(
                 Cause.DiskFull, $"the disk of {node} is full",
                 $"on {node}, {Run.AsAdmin("docker image prune --force")} removes dangling images, "
-                + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
+                + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/lib/containerd /var/log")} shows what else takes space"),
             TaskError.MissingRuntime => new(Cause.RuntimeDown, $"{node} lacks {error.Detail}, which Docker needs to start containers",
                 $"on {node}, reinstall the package that has it: runc, containerd or containerd.io"),
             TaskError.Evicted => OfEviction(about, task),

@@ -47,12 +47,22 @@ internal static class WaitingTasks
                 ? $"{obstacle.Text} by {ServiceProblems.Names(names)}"
                 : obstacle.Text;
         var lines = nodes
-            .GroupBy(node => string.Join(", and ", node.Obstacles.Select(obstacle => Describe(obstacle, node.Node))), node => node.Node)
+            .GroupBy(node => string.Join(", and ", node.Obstacles.Select(obstacle => Describe(obstacle, node.Node))))
             .OrderByDescending(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal).Take(MaxLines)
-            .Select(group => $"\n    {ServiceProblems.Names([.. group])}{(group.Count() > 1 ? ": each" : "")} {group.Key}");
+            .Select(group => $"\n    {LineOf([.. group.OrderBy(node => node.Node, StringComparer.Ordinal)], group.Key)}");
         return about.Problem(Cause.NoSuitableNode, $"{who}. No node can run {(count == 1 ? "it" : "them")}:{string.Concat(lines)}",
             RemedyFor(about, nodes), began);
     }
+
+    /// <param name="nodes">Those with the same obstacles. The first one stands for all.</param>
+    private static string LineOf(List<NodeObstacles> nodes, string obstacles) => nodes is [var only]
+        ? $"{only.Node} {obstacles}{UsersOn(only, ":")}"
+        : $"{ServiceProblems.Names(nodes.ConvertAll(node => node.Node))}: each {obstacles}{UsersOn(nodes[0], $". On {nodes[0].Node},")}";
+
+    private static string UsersOn(NodeObstacles? node, string separator) =>
+        string.Join(", ", node?.Obstacles.Select(obstacle => obstacle.Users).Where(users => users.Length > 0) ?? []) is [_, ..] all
+            ? $"{separator} {all}"
+            : "";
 
     /// <summary>A volume record allows only one node, so the obstacles on the others do not matter.</summary>
     private static Problem OfVolume(ServiceCase about, VolumeWait wait)
@@ -75,6 +85,7 @@ internal static class WaitingTasks
         Remedy move = $"move the data with {Run.AsAdmin($"skep volume move {volume} NODE")}";
         Remedy recover = $"if {host} is lost for good, {Run.AsAdmin($"skep node recover {host}")} restores its backups";
         var obstacles = NodeObstacle.Parse(wait.Obstacle);
+        var isFull = obstacles.All(obstacle => obstacle.Kind is ObstacleKind.Resources or ObstacleKind.HostPort);
         Remedy remedy = wait switch
         {
             { IsNodeRemoved: true } => $"join {host} to the cluster again, and deploy; {recover}",
@@ -83,11 +94,14 @@ internal static class WaitingTasks
             _ when obstacles[0].Kind == ObstacleKind.HostAccess =>
                 FailureCause.ProvideDevices.Then($"If that is not {host}, {move}"),
             _ when obstacles.All(IsSetting) => $"{UpdateNode(host, obstacles)}, or {move}",
+            _ when isFull => $"make room on {host} by stopping other tasks or lowering reservations, or {move}",
             _ => $"change the service so that it can run on {host}, or {move} "
                 + $"({Run.AsAdmin("skep volume ls")} shows the node of each volume)",
         };
         var what = about.Service.Running == 0 ? "cannot start" : "cannot start another task";
-        return about.Problem(Cause.DataNodeUnavailable, $"{about.Service.Name} {what}: {wait}.", $"{remedy}; {forget}") with
+        var users = isFull ? UsersOn(about.Obstacles().FirstOrDefault(node => node.Node == host), ":") : "";
+        var text = $"{about.Service.Name} {what}: {wait}{users}.";
+        return about.Problem(Cause.DataNodeUnavailable, text, isFull ? remedy : Remedy.Of($"{remedy}; {forget}")) with
         {
             LostNode = obstacles[0].Kind == ObstacleKind.Down ? host : null,
         };

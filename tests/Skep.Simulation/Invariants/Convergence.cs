@@ -43,6 +43,8 @@ internal sealed class Convergence(World world)
         var state = world.Witness.State;
         foreach (var service in state.Services.Values)
         {
+            if (service.Automation is { HeldRoom.Count: > 0 } && !StoppedServicesKeepRoom.IsPausedOrUpdating(service))
+                return $"service {service.Spec.Annotations.Name} still holds room";
             if (service.Automation is { AwaitsRun: true } || !state.Nodes.Values.Any(node => state.IsNodeFor(service.Spec.Annotations, node)))
                 continue;
             if (service.JobStatus is not null)
@@ -52,7 +54,7 @@ internal sealed class Convergence(World world)
                 continue;
             }
             if (Clients.VolumeClient.MayWait(state, service) || Clients.AffinityClient.MayWait(state, service)
-                || Clients.PlacementClient.MayWait(state, service))
+                || Clients.PlacementClient.MayWait(state, service) || Clients.PauseClient.MayWait(service))
                 continue;
             // Its tasks are not restarted.
             if (Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))

@@ -55,6 +55,15 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void The_leader_alone_pauses_and_rolls_back_on_full_nodes_for_hours()
+    {
+        var result = new LoneLeader(RunOptions.For(3)).Go();
+        Assert.Null(result.Failure);
+        string[] expected = ["pause on a full node", "Updating on a full node", "RollbackStarted on a full node"];
+        Assert.Empty(expected.Except(result.Faults.Counts.Select(count => count.Key)));
+    }
+
+    [Fact]
     public void A_seed_replays_exactly()
     {
         var options = RunOptions.For(3) with { Rounds = 2 };

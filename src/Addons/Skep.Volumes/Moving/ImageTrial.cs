@@ -48,6 +48,7 @@ internal sealed class ImageTrial(VolumeContext context)
             {
                 [DockerLabels.Everywhere] = "true",
                 [HelperLeftovers.Label] = string.Join(' ', plan.Names),
+                [VolumeLabels.TrialOf] = service.Service.ID,
             },
             TaskTemplate = new()
             {
@@ -72,7 +73,7 @@ internal sealed class ImageTrial(VolumeContext context)
                 case TaskState.Rejected:
                     throw new NodeRefusalException(
                         $"{node} cannot run {service}: {status.Err}")
-                    { LacksImage = task.Error() == TaskError.NoSuchImage };
+                    { LacksImage = task.LacksImage() };
                 case TaskState.Pending when poller.HasTimedOut:
                     throw new NodeRefusalException($"{service} cannot be scheduled on {node}: {status.Err}");
                 case TaskState.Pending when status.Err.Length > 0:

@@ -144,7 +144,7 @@ internal sealed class ServicePlaces(VolumeContext context)
     {
         var failed = tasks.Where(task => task.HasEnded() && task.Status.State != TaskState.Shutdown)
             .OrderByDescending(task => task.CreatedAt).ToList();
-        if (failed.Count > 0 && failed.TrueForAll(task => TaskErrors.Classify(task.Status.Err) == TaskError.NoSuchImage))
+        if (failed.Count > 0 && failed.TrueForAll(TaskErrors.LacksImage))
             throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
         if (failed.Count < MaxFailures && !hasTimedOut)
             return;

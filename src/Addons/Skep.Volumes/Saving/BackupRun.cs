@@ -180,7 +180,8 @@ internal sealed class BackupRun(
     /// <param name="pause">Null if the services did not stop.</param>
     public async Task RecordAsync(DateTimeOffset time, PauseResult? pause, CancellationToken cancellation)
     {
-        var away = pause?.Away ?? TimeSpan.Zero;
+        // The downtime of a service that has not started again is not known yet.
+        var away = pause is { Failure: null } ? pause.Away : TimeSpan.Zero;
         foreach (var volume in _volumes)
         {
             var (name, drop) = (volume.Record.Volume, volume.SizeDrop(_disk.Of(volume.Record.Volume)));

@@ -57,8 +57,8 @@ internal sealed class ServiceFailure(
             .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
-        // Engines report every failed pull like this. The registry has told the manager more.
-        if (TaskErrors.Classify(error ?? "") == TaskError.NoSuchImage && !NodeTrust.OptsIn(step.Spec.Constraints())
+        // Engines before 29.7 do not say why a pull has failed. The registry has told the manager more.
+        if (TaskErrors.LacksImage(error ?? "") && !NodeTrust.OptsIn(step.Spec.Constraints())
             && cluster.Images.GetValueOrDefault(ServiceSpecs.WithoutDigest(step.Spec.Image())) is { Digest: null } answer)
         {
             why = $"{why.TrimEnd('.')}. Looking up the image in its registry failed: {answer.Error}. If it is private, "

@@ -139,7 +139,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
     /// <returns>Null if the node has another data root.</returns>
     private static bool? AnswerOf(Types.Task task, string volume) => task.Error() switch
     {
-        TaskError.NoSuchImage => true,
+        TaskError.MissingImage => true,
         // The error ends with the path that is missing.
         TaskError.MissingBindSource when task.Status.Err.TrimEnd().EndsWith($"/volumes/{volume}", StringComparison.Ordinal) => false,
         _ => null,

@@ -27,7 +27,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
 
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5);
 
-    private readonly string _name = RecordLabels.NameOf(subject, $"{kind}.{RecordLabels.Lease}");
+    private readonly string _name = RecordLabels.LeaseOf(kind, subject);
     private readonly string _token = context.NewId();
     private string _holder = "";
     private long _renewedAt;

@@ -6,7 +6,7 @@ namespace Skep.Stacks.Records;
 /// <param name="activity">What the command does, for those who wait: "skep deploy".</param>
 public sealed class Leases(DeployContext context, string activity) : IAsyncDisposable
 {
-    private const string Project = "project";
+    private const string Project = Docker.RecordLabels.ProjectLease;
     private const string Volume = "volume";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
@@ -48,7 +48,7 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     public async Task LockDataAsync(IEnumerable<string> volumes, TimeSpan timeout, CancellationToken cancellation)
     {
         foreach (var volume in volumes.Distinct().Order(StringComparer.Ordinal))
-            await AcquireAsync(new(context, "data", volume), timeout, cancellation);
+            await AcquireAsync(new(context, Docker.RecordLabels.DataLease, volume), timeout, cancellation);
     }
 
     /// <inheritdoc cref="Lease.KeepAsync"/>

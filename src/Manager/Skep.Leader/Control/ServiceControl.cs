@@ -1,3 +1,5 @@
+using Skep.Leader.Automation;
+using Skep.Leader.Holding;
 using Skep.Leader.Namespaces;
 using Skep.State.Namespaces;
 
@@ -41,6 +43,11 @@ internal static class ServiceControl
         ServiceReferences.RequireIngress(turn.State, service.Spec);
         Admission.Admit(turn.State, present.Spec, service.Spec);
         Refusals.ThrowIfOutOfSequence(request.ServiceVersion, present.Meta);
+        if (service.IsStoppedForData())
+        {
+            HeldRooms.HoldTasks(turn.State, service);
+            HeldRooms.HoldTarget(service);
+        }
         return new Wire.UpdateServiceResponse { Service = Put(turn, service) };
     }
 
@@ -141,7 +148,7 @@ internal static class ServiceControl
 
     private static Wire.Service Put(Turn turn, Wire.Service service)
     {
-        Automation.AutomatedServices.Prepare(turn.State, service);
+        AutomatedServices.Prepare(turn.State, service);
         turn.Emit(new Mutation { PutService = new PutService { Service = service }, Saved = true });
         return turn.State.Services[service.Id];
     }

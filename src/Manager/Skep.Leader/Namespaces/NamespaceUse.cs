@@ -27,6 +27,10 @@ public readonly record struct NamespaceUse(double Tasks, double NanoCpus, double
                 ?? (spec.ReplicatedJob is { } job
                     ? Math.Min(job.MaxConcurrent > 0 ? job.MaxConcurrent : ulong.MaxValue, job.TotalCompletions)
                     : NodesFor(state, owner, spec));
+            // A paused service must be able to start again.
+            var labels = spec.Annotations.Labels;
+            if (tasks == 0)
+                tasks = Docker.PauseNote.Of(labels)?.Replicas ?? Docker.RollbackStop.Parse(labels)?.Replicas ?? 0;
             // The managers make so many by themselves.
             tasks = Math.Max(tasks, Wire.AutomationLabels.HasSchedule(spec.Annotations) ? 1 : 0);
             foreach (var label in s_mostReplicas)

@@ -29,6 +29,7 @@ public static class ServiceRules
             new JobServices(restarts),
             updates,
             restarts,
+            new Holding.RoomReleaseRule(),
             new RunRule(restarts),
             new TaskReaper(),
         ];

@@ -26,7 +26,7 @@ public static partial class PermissionTable
         (Impact.SystemState, "skep.backup.", "volume repository repository-id origin opened sources content retention"),
         (Impact.SystemState, "skep.backup.", "saved size size-drop away disk due deadline verified diverged pruned"),
         (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure relocated"),
-        (Impact.VolumeOperation, "skep.volume.", "pause restoring helper shared"),
+        (Impact.VolumeOperation, "skep.volume.", "pause restoring helper shared trial-of"),
 
         (Impact.Reference, "", "skep.ports skep.edge.redirect traefik.* caddy*"),
         (Impact.None, "skep.edge.", "login strip-path sticky max-body timeout request-header.* response-header.*"),

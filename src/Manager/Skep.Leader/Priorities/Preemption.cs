@@ -109,7 +109,8 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
                 return;
             var claims = _claims.GetValueOrDefault(node)?.Count(claim => claim.By == contender) ?? 0;
             var replicas = node.TasksOf(contender.Sample.ServiceId) + claims;
-            options.Enqueue(node, (isSlow, victims.Count, victims.Count == 0 ? 0 : victims.Max(search.PriorityOf), replicas, index));
+            var priority = victims.Count == 0 ? 0 : victims.Max(victim => victim.Priority);
+            options.Enqueue(node, (isSlow, victims.Count, priority, replicas, index));
         }
         for (var i = 0; i < nodes.Count; i++)
             Consider(nodes[i], i);
@@ -120,7 +121,7 @@ internal sealed class Preemption(RestartSupervisor restarts, Action<string> onRe
             // An affinity rule may exclude the node by now.
             if (search.VictimsOn(node, ClaimsBefore(contender, node)) is not var (victims, _))
                 continue;
-            victims.ForEach(evictions.Evict);
+            victims.ForEach(victim => evictions.Evict(victim, node));
             Evicted += victims.Count;
             Claim(contender, node, search, affinity);
             Consider(node, rank.Index);

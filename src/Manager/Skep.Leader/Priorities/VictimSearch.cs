@@ -1,5 +1,6 @@
 using Skep.Leader.Affinity;
 using Skep.Leader.Automation;
+using Skep.Leader.Holding;
 using Skep.Leader.Orchestration;
 using Skep.Leader.Scheduling;
 
@@ -8,6 +9,10 @@ namespace Skep.Leader.Priorities;
 /// <summary>The room that a waiting task will take on a node.</summary>
 /// <param name="IsSoon">False if it waits for a long stop period.</param>
 internal readonly record struct RoomClaim(TaskRecord Sample, bool IsSoon);
+
+/// <summary>A task that can be evicted, or the room that a stopped one holds.</summary>
+/// <param name="Task">Null for held room.</param>
+internal sealed record Victim(string ServiceId, TaskRecord? Task, Reservation Amount, int Priority);
 
 /// <summary>Finds, on one node after another, the fewest tasks that must go so that a waiting task fits.</summary>
 /// <param name="affinity">The waiting task's. It never evicts a service that one of its rules concerns.</param>
@@ -36,55 +41,58 @@ internal sealed class VictimSearch(Turn turn, TaskRecord waiting, NodeFilters fi
 
     /// <inheritdoc cref="WillFit"/>
     /// <returns>No tasks if it is enough to wait for the stopping ones; null if no eviction helps.</returns>
-    public (List<TaskRecord> Tasks, bool IsSlow)? VictimsOn(NodeLoad node, IEnumerable<RoomClaim> claims)
+    public (List<Victim> Victims, bool IsSlow)? VictimsOn(NodeLoad node, IEnumerable<RoomClaim> claims)
     {
         Reads++;
         if (_reserved.NanoCpus > node.Size.NanoCpus || _reserved.MemoryBytes > node.Size.MemoryBytes || !filters.IsSuitable(node))
             return null;
         // The least important go first, then the smallest, and then those that lose the least work.
-        var candidates = turn.State.Tasks.OnNode(node.Node.Id).Where(MayEvict)
-            .OrderBy(task => (_evictable[task.Spec], ReservedBy(task).NanoCpus, ReservedBy(task).MemoryBytes))
-            .ThenByDescending(task => (task.CreatedAt, task.Slot)).ThenBy(task => task.Id, StringComparer.Ordinal).ToList();
-        if (Choose(candidates, [Eventually(node, claims)]) is not { } slow)
+        var tasks = turn.State.Tasks.OnNode(node.Node.Id).Where(MayEvict)
+            .OrderByDescending(task => (task.CreatedAt, task.Slot)).ThenBy(task => task.Id, StringComparer.Ordinal)
+            .Select(task => new Victim(task.ServiceId, task, Reservation.Of(task), _evictable[task.Spec]!.Value));
+        var eventually = Eventually(node, claims);
+        var candidates = eventually.Holds.SelectMany(VictimsIn).Concat(tasks)
+            .OrderBy(victim => (victim.Priority, victim.Amount.NanoCpus, victim.Amount.MemoryBytes)).ToList();
+        if (Choose(candidates, [eventually]) is not { } slow)
             return null;
         // A successor of the service's own task cannot start earlier anyway.
         if (slow.Count == 0 && turn.State.Tasks.OnNode(node.Node.Id).Any(task => task.ServiceId == waiting.ServiceId && IsStopping(task)))
             return (slow, false);
-        var quick = Choose(candidates.FindAll(task => StopPeriodOf(task) <= QuickStop), [Eventually(node, claims), Soon(node, claims)]);
+        var quickOnes = candidates.FindAll(victim => victim.Task is null || StopPeriodOf(victim.Task) <= QuickStop);
+        var quick = Choose(quickOnes, [Eventually(node, claims), Soon(node, claims)]);
         return (quick ?? slow, quick is null);
     }
 
-    /// <summary>The priority of a victim that was found.</summary>
-    public int PriorityOf(TaskRecord victim) => _evictable[victim.Spec]!.Value;
-
     /// <param name="loads">The task must fit into each without the victims. They are changed.</param>
-    private List<TaskRecord>? Choose(List<TaskRecord> candidates, NodeLoad[] loads)
+    private List<Victim>? Choose(List<Victim> candidates, NodeLoad[] loads)
     {
-        long[] free =
-        [
-            loads.Min(load => load.FreeCpus),
-            loads.Min(load => load.FreeMemory),
-            .. Kinds.Select(kind => loads.Min(load => load.FreeOf(kind))),
-        ];
-        long[] need = [.. AmountsOf(_reserved).Zip(free, (asked, left) => asked - left)];
-        if (SmallestCover.Of([.. candidates.Select(task => AmountsOf(ReservedBy(task)))], need) is not { } chosen)
+        var need = loads.Select(load => load.ShortfallOf(_reserved, filters.OfNode)).Aggregate((one, other) => one.AtLeast(other));
+        if (SmallestCover.Of([.. candidates.Select(victim => AmountsOf(victim.Amount))], AmountsOf(need)) is not { } chosen)
             return null;
         var victims = chosen.ConvertAll(index => candidates[index]);
         foreach (var load in loads)
-            victims.ForEach(load.Remove);
+        {
+            foreach (var victim in victims)
+            {
+                load.ShrinkHold(victim.ServiceId, victim.Amount);
+                if (victim.Task is { } task)
+                    load.Remove(task);
+            }
+        }
         return Array.TrueForAll(loads, filters.HasRoom) ? victims : null;
+    }
+
+    private IEnumerable<Victim> VictimsIn(RoomHold hold)
+    {
+        var priority = ServicePriority.Of(turn.State, hold.Service.Spec.Annotations);
+        return hold.Room.IsProtected || hold.IsOpenTo(filters.OfNode) || !IsOutranked(hold.Service, priority)
+            ? []
+            : hold.UnusedByTask().Select(amount => new Victim(hold.Service.Id, null, amount, priority));
     }
 
     private IEnumerable<string> Kinds => _reserved.Generic.Select(asked => asked.DiscreteResourceSpec?.Kind ?? "");
 
-    private static Wire.Resources ReservedBy(TaskRecord task) => task.Spec.Spec.Resources.Reservations;
-
-    private long[] AmountsOf(Wire.Resources reserved) =>
-    [
-        reserved.NanoCpus,
-        reserved.MemoryBytes,
-        .. Kinds.Select(kind => reserved.Generic.Sum(one => one.DiscreteResourceSpec?.Kind == kind ? one.DiscreteResourceSpec.Value : 0)),
-    ];
+    private long[] AmountsOf(Reservation amount) => [amount.NanoCpus, amount.MemoryBytes, .. Kinds.Select(amount.CountOf)];
 
     private NodeLoad Eventually(NodeLoad node, IEnumerable<RoomClaim> claims) => Without(node, IsStopping, claims);
 
@@ -93,15 +101,10 @@ internal sealed class VictimSearch(Turn turn, TaskRecord waiting, NodeFilters fi
 
     private NodeLoad Without(NodeLoad node, Func<TaskRecord, bool> hasEnded, IEnumerable<RoomClaim> claims)
     {
-        var load = new NodeLoad(node.Node) { Role = node.Role };
-        foreach (var task in turn.State.Tasks.OnNode(node.Node.Id))
-        {
-            Reads++;
-            if (NodeLoads.Holds(task) && !hasEnded(task))
-                load.Add(task);
-        }
+        Reads += turn.State.Tasks.OnNode(node.Node.Id).Count;
+        var load = NodeLoads.LoadOf(turn.State, node.Node, node.Holds, task => !hasEnded(task));
         foreach (var claim in claims)
-            load.Add(claim.Sample, load.ChooseGeneric(ReservedBy(claim.Sample).Generic));
+            load.Add(claim.Sample, load.ChooseGeneric(claim.Sample.Spec.Spec.Resources.Reservations.Generic));
         return load;
     }
 
@@ -123,12 +126,14 @@ internal sealed class VictimSearch(Turn turn, TaskRecord waiting, NodeFilters fi
 
     private int? PriorityIfEvictable(TaskRecord task) =>
         task.Spec.Spec.Resources?.Reservations is not null
-        && ServicePriority.Of(turn.State, task) is var priority && priority < filters.OfNode.Priority
         && turn.State.Services.TryGetValue(task.ServiceId, out var service)
+        && ServicePriority.Of(turn.State, task) is var priority && IsOutranked(service, priority)
         && ServicePriority.Protection(service.Spec, task.Spec.Spec) is null
-        && affinity?.Links.Any(link => link.Owner.Id == service.Id || link.Target?.Id == service.Id) != true
             ? priority
             : null;
+
+    private bool IsOutranked(Wire.Service service, int priority) => priority < filters.OfNode.Priority
+        && affinity?.Links.Any(link => link.Owner.Id == service.Id || link.Target?.Id == service.Id) != true;
 
     /// <summary>A move or an update would take the task's end for a failure. Both watch it only for a short time.</summary>
     private bool IsWatched(Wire.Service service, TaskRecord task) =>

@@ -18,8 +18,9 @@ internal sealed class PlannedCluster
         Func<TaskRecord, bool> mayMove, Func<Wire.Service, string, bool> mayGet)
     {
         (_domains, _mayGet) = (new(state), mayGet);
+        var holds = Holding.RoomHold.ByNode(state);
         foreach (var node in state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal))
-            Nodes[node.Id] = new(NodeLoads.LoadOf(state, node), Nodes.Count, used);
+            Nodes[node.Id] = new(NodeLoads.LoadOf(state, node, holds[node.Id]), Nodes.Count, used);
         var (filters, affinities) = (new SharedFilters(), AffinityIndex.Of(state));
         var sizes = Nodes.Values.Select(node => node.Room).DistinctBy(node => (node.Size.NanoCpus, node.Size.MemoryBytes)).ToList();
         var movable = services.Where(service => Movability.Obstacle(state, service) is null);

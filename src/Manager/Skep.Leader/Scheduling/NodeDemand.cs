@@ -1,3 +1,5 @@
+using Skep.Leader.Holding;
+
 namespace Skep.Leader.Scheduling;
 
 /// <summary>
@@ -10,10 +12,16 @@ internal readonly record struct NodeDemand(
     string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume,
     string? Owner, VolumePin? Pin, bool AllowsUntrusted, int Priority)
 {
-    public static NodeDemand Of(ClusterState state, TaskRecord task)
+    /// <summary>The ID of the service whose held room it may use; null for none.</summary>
+    public string? RoomHolder { get; init; }
+
+    public LastResort? LastResort { get; init; }
+
+    public static NodeDemand Of(ClusterState state, TaskRecord task, LastResort? lastResort = null)
     {
         var spec = task.Spec.Spec;
         var mounts = spec.Container is { Mounts.Count: > 0 } container ? container.Mounts : null;
+        var serviceId = task.Spec.ServiceAnnotations.Labels.GetValueOrDefault(Docker.VolumeLabels.TrialOf, task.ServiceId);
         return new NodeDemand(
             spec.Placement is { Constraints.Count: > 0 } constrained ? constrained.Constraints.ToString() : "",
             spec.Placement is { Platforms.Count: > 0 } bound ? bound.Platforms.ToString() : "",
@@ -25,7 +33,11 @@ internal readonly record struct NodeDemand(
             task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations),
             VolumePin.Of(state, task),
             UntrustedTasks.Allow(state, task),
-            Priorities.ServicePriority.Of(state, task));
+            Priorities.ServicePriority.Of(state, task))
+        {
+            RoomHolder = state.Services.GetValueOrDefault(serviceId).HoldsRoom() ? serviceId : null,
+            LastResort = lastResort,
+        };
     }
 
     private static string DriversOf(ClusterState state, IReadOnlyList<Attachment> attachments)

@@ -28,8 +28,8 @@ internal sealed class NodeFilters
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");
         if (ReservationsOf(spec) is { } reserved)
-            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved) && node.HeldFor <= ofNode.Priority, node =>
-                new(ObstacleKind.Resources, $"lacks {node.ShortfallOf(reserved)}"));
+            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved, ofNode) && node.HeldFor <= ofNode.Priority, node =>
+                new(ObstacleKind.Resources, $"lacks {node.ShortfallOf(reserved, ofNode)}"));
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
         if (Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
@@ -39,10 +39,11 @@ internal sealed class NodeFilters
             Add(Obstacle.Platform, node => platforms.Any(p => Runs(node.Node.Description?.Platform, p)), node => $"has {node.Node.Description?.Platform?.Architecture}, and the image is for {string.Join(", ", platforms.Select(p => p.Architecture).Distinct())}");
         var ports = NodeLoad.HostPorts(task.Endpoint).ToArray();
         if (ports.Length > 0)
-            AddTaken(Obstacle.Ports, node => !Array.Exists(ports, node.UsesHostPort), node =>
-                PortsInUse([.. ports.Where(node.UsesHostPort).Select(port => (int)port.PublishedPort)]));
+            AddTaken(Obstacle.Ports, node => !Array.Exists(ports, port => node.UsesHostPort(port, ofNode)), node =>
+                PortsInUse([.. ports.Where(port => node.UsesHostPort(port, ofNode)).Select(port => (int)port.PublishedPort)]));
+        int ReplicasOn(NodeLoad node) => node.TasksOf(task.ServiceId) + (ofNode.LastResort is null ? node.ReplacedOf(task.ServiceId) : 0);
         if (spec.Placement is { MaxReplicas: > 0 and var max })
-            AddTaken(Obstacle.Replicas, node => (ulong)node.TasksOf(task.ServiceId) < max, _ =>
+            AddTaken(Obstacle.Replicas, node => (ulong)ReplicasOn(node) < max, _ =>
                 new(ObstacleKind.MaxReplicas, $"has {max} of its tasks already, which is the limit"));
         // Cluster (CSI) volumes are not supported yet, so no task that mounts one can run.
         if (ofNode.ClusterVolume)

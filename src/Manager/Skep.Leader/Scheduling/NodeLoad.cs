@@ -1,14 +1,12 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
 using Google.Protobuf.Collections;
+using Skep.Leader.Holding;
 
 namespace Skep.Leader.Scheduling;
 
 /// <summary>One node, with the resources that its tasks hold. Every change of a task updates it.</summary>
 internal sealed class NodeLoad(Wire.Node node)
 {
-    private const long GiB = 1L << 30;
-
     /// <summary>How long a failure counts against a node.</summary>
     public static readonly TimeSpan FailureWindow = TimeSpan.FromMinutes(5);
 
@@ -25,6 +23,8 @@ internal sealed class NodeLoad(Wire.Node node)
     private readonly GenericResources _generic = new();
     private Dictionary<(Wire.PortConfig.Types.Protocol, uint), int>? _hostPorts;
     private Dictionary<(string ServiceId, ulong Version), List<DateTimeOffset>>? _failures;
+    private Dictionary<string, RoomHold>? _holds;
+    private Dictionary<string, int>? _replaced;
     private long _nanoCpus;
     private long _memoryBytes;
     private int _starting;
@@ -34,7 +34,7 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>See <see cref="NodeRoles"/>.</summary>
     public Wire.NodeRole Role { get; set; }
 
-    /// <summary>The number of tasks that run here or are meant to.</summary>
+    /// <summary>The number of tasks that run here or are meant to, without the <see cref="ReplacedTasks"/>.</summary>
     public int Tasks { get; private set; }
 
     /// <summary>About how many tasks the engine must still start and report. A new task competes with them.</summary>
@@ -64,6 +64,38 @@ internal sealed class NodeLoad(Wire.Node node)
 
     public int TasksOf(string serviceId) => _tasksOfService.GetValueOrDefault(serviceId);
 
+    /// <summary>The service's <see cref="ReplacedTasks"/>, which <see cref="TasksOf"/> leaves out.</summary>
+    public int ReplacedOf(string serviceId) => _replaced?.GetValueOrDefault(serviceId) ?? 0;
+
+    public void CountReplaced(string serviceId, int sign)
+    {
+        Count(_replaced ??= [], serviceId, sign);
+        CountTask(serviceId, -sign);
+    }
+
+    /// <summary>The room that stopped services keep here. The free amounts include it.</summary>
+    public IEnumerable<RoomHold> Holds => _holds?.Values ?? Enumerable.Empty<RoomHold>();
+
+    /// <summary>The tasks that are added or removed from now on change what it has used.</summary>
+    public void Hold(RoomHold hold) => (_holds ??= [])[hold.Service.Id] = hold;
+
+    public void Release(string serviceId)
+    {
+        if (_holds?.Remove(serviceId) == true && _holds.Count == 0)
+            _holds = null;
+    }
+
+    /// <summary>Takes an evicted amount from the room that its service holds.</summary>
+    public void ShrinkHold(string serviceId, Reservation amount)
+    {
+        if (_holds?.GetValueOrDefault(serviceId) is { } hold)
+            Hold(hold with { Amount = hold.Amount.Minus(amount) });
+    }
+
+    /// <summary>The part of the free amounts that a task may not take.</summary>
+    public Reservation HeldAgainst(NodeDemand demand) =>
+        Reservation.Sum(Holds.Where(hold => !hold.IsOpenTo(demand)).Select(hold => hold.Unused));
+
     /// <summary>The free amount of a generic resource.</summary>
     public long FreeOf(string kind) => _generic.CountFree(Size.Generic, kind) ?? 0;
 
@@ -86,8 +118,10 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>Notes that one of the tasks runs now. Returns whether <see cref="Backlog"/> has changed.</summary>
     public bool CountStarted() => _starting-- % BacklogStep == 0;
 
-    public bool HasEnough(Wire.Resources reserved)
+    public bool HasEnough(Wire.Resources reserved, in NodeDemand demand)
     {
+        if (_holds is not null && !ShortfallOf(reserved, demand).IsEmpty)
+            return false;
         var all = Node.Description?.Resources;
         if (reserved.NanoCpus > (all?.NanoCpus ?? 0) - _nanoCpus || reserved.MemoryBytes > (all?.MemoryBytes ?? 0) - _memoryBytes)
             return false;
@@ -99,17 +133,12 @@ internal sealed class NodeLoad(Wire.Node node)
         return true;
     }
 
-    /// <summary>What is missing here for a reservation, such as "200 MiB of memory".</summary>
-    public string ShortfallOf(Wire.Resources reserved)
+    /// <summary>What is missing here for a reservation.</summary>
+    public Reservation ShortfallOf(Wire.Resources reserved, NodeDemand demand)
     {
-        var all = Node.Description?.Resources;
-        var missing = new List<string>();
-        if (reserved.NanoCpus - ((all?.NanoCpus ?? 0) - _nanoCpus) is > 0 and var cpus)
-            missing.Add(string.Create(CultureInfo.InvariantCulture, $"{cpus / 1e9:0.##} CPUs"));
-        if (reserved.MemoryBytes - ((all?.MemoryBytes ?? 0) - _memoryBytes) is > 0 and var bytes)
-            missing.Add(string.Create(CultureInfo.InvariantCulture, $"{(bytes < GiB ? $"{Math.Ceiling(bytes / 1048576.0)} MiB" : $"{Math.Ceiling(10.0 * bytes / GiB) / 10} GiB")} of memory"));
-        missing.AddRange(reserved.Generic.Where(asked => !_generic.HasEnough(all?.Generic ?? NoResources, asked)).Select(asked => asked.DiscreteResourceSpec?.Kind ?? asked.NamedResourceSpec?.Kind ?? "a resource"));
-        return string.Join(" and ", missing);
+        var asked = Reservation.Of(reserved);
+        var free = new Reservation(FreeCpus, FreeMemory, asked.Generic?.ToDictionary(kind => kind.Key, kind => FreeOf(kind.Key)));
+        return asked.Plus(HeldAgainst(demand).In(asked)).Minus(free);
     }
 
     /// <summary>Why the node takes no new tasks.</summary>
@@ -127,7 +156,9 @@ internal sealed class NodeLoad(Wire.Node node)
     public List<Wire.GenericResource> ChooseGeneric(RepeatedField<Wire.GenericResource> asked) =>
         _generic.Choose(Node.Description?.Resources?.Generic ?? NoResources, asked);
 
-    public bool UsesHostPort(Wire.PortConfig port) => _hostPorts?.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0;
+    public bool UsesHostPort(Wire.PortConfig port, NodeDemand demand) =>
+        _hostPorts?.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0
+        || Holds.Any(hold => hold.HasPort(port) && !hold.IsOpenTo(demand));
 
     public void AddFailure(TaskSpecRecord spec, DateTimeOffset time)
     {
@@ -154,25 +185,35 @@ internal sealed class NodeLoad(Wire.Node node)
         if (task.State < Wire.TaskState.Running)
             _starting += sign;
         if (task.IsWanted)
-        {
-            Tasks += sign;
-            ref var tasks = ref CollectionsMarshal.GetValueRefOrAddDefault(_tasksOfService, task.ServiceId, out _);
-            tasks += sign;
-            if (tasks == 0)
-                _tasksOfService.Remove(task.ServiceId);
-        }
+            CountTask(task.ServiceId, sign);
         if (task.Spec.Spec.Resources?.Reservations is { } reserved)
         {
             _nanoCpus += sign * reserved.NanoCpus;
             _memoryBytes += sign * reserved.MemoryBytes;
             if (task.Slot > 0 && Packing.PackingScore.Reserves(task.Spec.Spec))
                 ReservingTasks += sign;
+            if (_holds?.GetValueOrDefault(task.ServiceId) is { } hold)
+                Hold(hold with { Used = sign > 0 ? hold.Used.Plus(Reservation.Of(task)) : hold.Used.Minus(Reservation.Of(task)) });
         }
         foreach (var port in HostPorts(task.Endpoint))
         {
             _hostPorts ??= [];
             _hostPorts[(port.Protocol, port.PublishedPort)] = _hostPorts.GetValueOrDefault((port.Protocol, port.PublishedPort)) + sign;
         }
+    }
+
+    private void CountTask(string serviceId, int sign)
+    {
+        Tasks += sign;
+        Count(_tasksOfService, serviceId, sign);
+    }
+
+    private static void Count(Dictionary<string, int> counts, string serviceId, int sign)
+    {
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(counts, serviceId, out _);
+        count += sign;
+        if (count == 0)
+            counts.Remove(serviceId);
     }
 
     /// <summary>The host ports that a task with this endpoint uses on its node.</summary>

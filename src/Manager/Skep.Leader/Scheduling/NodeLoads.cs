@@ -1,3 +1,5 @@
+using Skep.Leader.Holding;
+
 namespace Skep.Leader.Scheduling;
 
 /// <summary>All nodes, with the resources that their tasks hold.</summary>
@@ -32,12 +34,15 @@ internal sealed class NodeLoads
     }
 
     /// <summary>One node, with the resources that its tasks hold.</summary>
-    public static NodeLoad LoadOf(ClusterState state, Wire.Node node)
+    public static NodeLoad LoadOf(
+        ClusterState state, Wire.Node node, IEnumerable<RoomHold>? holds = null, Func<TaskRecord, bool>? counts = null)
     {
         var load = new NodeLoad(node) { Role = NodeRoles.Of(state, node) };
+        foreach (var hold in holds ?? [])
+            load.Hold(hold with { Used = default });
         foreach (var task in state.Tasks.OnNode(node.Id))
         {
-            if (Holds(task))
+            if (Holds(task) && counts?.Invoke(task) != false)
                 load.Add(task);
         }
         return load;

@@ -1,4 +1,5 @@
 using Skep.Leader.Affinity;
+using Skep.Leader.Holding;
 
 namespace Skep.Leader.Scheduling;
 
@@ -17,7 +18,11 @@ public sealed class NodeRoom
         _state = state;
         NodeLoad[] Sorted(Func<Wire.Node, NodeLoad> loadOf) => [.. state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal).Select(loadOf)];
         _empty = new(() => Sorted(node => new NodeLoad(node) { Role = NodeRoles.Of(state, node) }));
-        _used = new(() => Sorted(node => NodeLoads.LoadOf(state, node)));
+        _used = new(() =>
+        {
+            var holds = RoomHold.ByNode(state);
+            return Sorted(node => NodeLoads.LoadOf(state, node, holds[node.Id]));
+        });
         _affinities = new(() => AffinityIndex.Of(state));
     }
 
@@ -25,7 +30,7 @@ public sealed class NodeRoom
     public IReadOnlyList<(Wire.Node Node, IReadOnlyList<Docker.NodeObstacle> Obstacles)> ObstaclesOf(TaskRecord task)
     {
         var affinity = ServiceAffinity.Of(_state, _affinities.Value, task, () => new(_state));
-        var filters = new NodeFilters(task, NodeDemand.Of(_state, task), affinity);
+        var filters = new NodeFilters(task, NodeDemand.Of(_state, task, LastResort.Of(_state, task)), affinity);
         var nodes = Array.FindAll(
             (filters.DependOnTasks ? _used : _empty).Value, node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner);
         // Untrusted nodes explain nothing, unless the service opts in or its constraints leave no others.
@@ -33,18 +38,19 @@ public sealed class NodeRoom
         var trusted = Array.FindAll(nodes, node => !Docker.NodeTrust.IsUntrusted(node.Node.Spec?.Annotations?.Labels));
         var isForTrusted = !filters.OfNode.AllowsUntrusted
             && trusted.Any(node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)));
-        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, ObstaclesOn(node, filters)))];
+        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, ObstaclesOn(node, task, filters)))];
     }
 
     /// <summary>Nobody needs advice about room that stopping tasks are about to leave.</summary>
-    private IReadOnlyList<Docker.NodeObstacle> ObstaclesOn(NodeLoad node, NodeFilters filters)
+    private List<Docker.NodeObstacle> ObstaclesOn(NodeLoad node, TaskRecord waiting, NodeFilters filters)
     {
-        var obstacles = filters.ObstaclesOn(node);
-        if (obstacles is not [{ Kind: Docker.ObstacleKind.Resources }])
-            return obstacles;
-        var afterwards = new NodeLoad(node.Node) { Role = node.Role };
-        foreach (var task in _state.Tasks.OnNode(node.Node.Id).Where(task => task.IsWanted && NodeLoads.Holds(task)))
-            afterwards.Add(task);
-        return filters.Pass(afterwards) ? [new(Docker.ObstacleKind.Stopping, "has room once its stopping tasks have ended")] : obstacles;
+        var replacesOne = _state.Tasks.InSlot(waiting.ServiceId, waiting.SlotKey).Any(task => task.IsWanted && task.NodeId == node.Node.Id);
+        var obstacles = filters.ObstaclesOn(node).Where(one => !replacesOne || one.Kind != Docker.ObstacleKind.MaxReplicas).ToList();
+        if (obstacles is [{ Kind: Docker.ObstacleKind.Resources }]
+            && filters.Pass(NodeLoads.LoadOf(_state, node.Node, node.Holds, task => task.IsWanted)))
+            return [new(Docker.ObstacleKind.Stopping, "has room once its stopping tasks have ended")];
+        return filters.IsSuitable(node)
+            ? obstacles.ConvertAll(obstacle => RoomUsers.AddTo(obstacle, _state, node, waiting, filters.OfNode))
+            : obstacles;
     }
 }

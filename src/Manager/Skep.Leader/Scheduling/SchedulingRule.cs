@@ -1,4 +1,5 @@
 using Skep.Leader.Affinity;
+using Skep.Leader.Holding;
 using Skep.Leader.Orchestration;
 using Skep.Leader.Packing;
 using Skep.Leader.Priorities;
@@ -9,7 +10,7 @@ namespace Skep.Leader.Scheduling;
 /// Gives every pending task a node that can run it, or explains why there is none. Filters, preferences and messages are SwarmKit's (manager/scheduler). Tasks of
 /// one spec are placed together, so that the nodes are checked once for all of them.
 /// </summary>
-public sealed class SchedulingRule : IIndexingRule
+public sealed partial class SchedulingRule : IIndexingRule
 {
     private static readonly TimeSpan RankingLife = TimeSpan.FromSeconds(1);
 
@@ -39,6 +40,8 @@ public sealed class SchedulingRule : IIndexingRule
     private readonly SharedFilters _filters = new();
     private readonly NodeOrders _orders;
     private readonly Preemption _preemption;
+    private readonly HoldIndex _holds;
+    private readonly ReplacedTasks _replaced;
     private readonly HashSet<PendingGroup> _toldTooLittle = []; // groups that wait for a time, or whose explanation is out of date
     private readonly HashSet<PendingGroup> _withVolumes = []; // groups that a volume record can affect
     private readonly HashSet<PendingGroup> _withAffinity = []; // groups that may wait for the tasks of other services
@@ -59,6 +62,8 @@ public sealed class SchedulingRule : IIndexingRule
         _orders = new(_nodes);
         _plan = new(_orders.NoteFuller);
         _preemption = new(restarts ?? new(), MoreMayFit);
+        _holds = new(_nodes, MoreMayFit);
+        _replaced = new(_nodes, MoreMayFit);
     }
 
     /// <summary>
@@ -109,6 +114,8 @@ public sealed class SchedulingRule : IIndexingRule
         _affinities = AffinityIndex.Of(state);
         _priorities = PriorityIndex.Of(state);
         _plan.Clear();
+        _holds.Rebuild(state);
+        _replaced.Rebuild(state);
         _recordsChanged = _placesChanged = _prioritiesChanged = false;
         _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
         _orders.Avoid(_doubtEnds is null ? [] : [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)]);
@@ -142,6 +149,8 @@ public sealed class SchedulingRule : IIndexingRule
                 _affinities.Update(service.Old, service.New);
                 _prioritiesChanged |= _priorities.Update(service.Old, service.New);
                 _placesChanged = true;
+                if (_holds.Update(_state, service.Old, service.New))
+                    _loads++;
                 break;
             case NamespaceChange: _prioritiesChanged = true; break;
             case ConfigChange config when VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New):
@@ -207,6 +216,7 @@ public sealed class SchedulingRule : IIndexingRule
             case LoadChange.Freer: MoreMayFit(old!.NodeId); break;
             case LoadChange.LessBacklog: _orders.NoteLessBacklog(); break;
         }
+        _replaced.Note(_state, old, task);
         var waited = old is not null && PendingGroup.IsWaiting(old);
         var waits = task is not null && PendingGroup.IsWaiting(task);
         if (waits && !waited)
@@ -252,6 +262,7 @@ public sealed class SchedulingRule : IIndexingRule
             _preassigned.Add(task.Id);
             return;
         }
+        _replaced.NoteSuccessor(_state, task);
         var key = GroupKey.Of(task);
         if (!_groups.TryGetValue(key, out var group))
         {
@@ -339,7 +350,8 @@ public sealed class SchedulingRule : IIndexingRule
         var isTooMuchForATurn = (1L + changed.Count) * _groups.Count > SwarmLoop.ReadsPerTurn;
         foreach (var group in _groups.Values.Where(group => !group.IsQueued))
         {
-            if (isTooMuchForATurn || _withAffinity.Contains(group) || changed.Exists(_filters.Of(_state, group.Sample).Pass))
+            if (isTooMuchForATurn || _withAffinity.Contains(group) || HasLastResort(group)
+                || changed.Exists(_filters.Of(_state, group.Sample).Pass))
                 _queue.Add(group);
             else
                 _toldTooLittle.Add(group);
@@ -363,35 +375,9 @@ public sealed class SchedulingRule : IIndexingRule
         });
     }
 
-    private void CheckPreassigned(Turn turn, string taskId, Dictionary<GroupKey, NodeFilters> cache)
-    {
-        if (turn.State.Tasks.Find(taskId) is not { } task || !PendingGroup.IsWaiting(task))
-            return;
-        var node = _nodes.Find(task.NodeId);
-        var affinity = ServiceAffinity.Of(_state, _affinities, task, () => new(_state));
-        foreach (var replaced in affinity?.ReplacedBy(_state, task) ?? [])
-            affinity!.Count(replaced.NodeId, -1);
-        var filters = affinity is null ? FiltersOf(task, GroupKey.Of(task), cache) : new(task, NodeDemand.Of(_state, task), affinity);
-        if (node is not null && filters.Pass(node))
-        {
-            Assign(turn, task, node);
-            return;
-        }
-        if (!_refusedByNode.TryGetValue(task.NodeId, out var refused))
-            _refusedByNode[task.NodeId] = refused = [];
-        refused.Add(taskId);
-        if (node is null)
-            return;
-        turn.Explain(task, filters.Explain([node]));
-        // The new task of a move evicts nothing, since the old one still runs.
-        if (task.Slot == 0 && MayEvict(task, filters))
-            _preemption.MakeRoom(turn, new(null, taskId), task, 1, filters, affinity, [node]);
-        else
-            _preemption.Release(new(null, taskId));
-    }
-
     /// <summary>Plans nodes for tasks of a group until the plan has as many tasks as the limit. Returns the number of nodes checked.</summary>
-    private int Place(Turn turn, PendingGroup group, int limit)
+    /// <param name="lastResort">Null for the first attempt.</param>
+    private int Place(Turn turn, PendingGroup group, int limit, LastResort? lastResort = null)
     {
         if (_state.Services.TryGetValue(group.Sample.ServiceId, out var service)
             && _affinities.AwaitsStackUntil(_state, service, turn.Now) is { } until)
@@ -403,11 +389,11 @@ public sealed class SchedulingRule : IIndexingRule
         }
         TaskDomains? domains = null;
         if (ServiceAffinity.Of(_state, _affinities, group.Sample, () => domains = new(_state)) is { } affinity)
-            return PlaceByAffinity(turn, group, limit, affinity) + domains!.TasksRead;
+            return PlaceByAffinity(turn, group, limit, affinity, lastResort) + domains!.TasksRead;
         _withAffinity.Remove(group);
         var looked = 0;
         var ranking = group.Ranking is { } kept && kept.Loads == _loads && turn.Now - kept.MadeAt < RankingLife ? kept : null;
-        var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample);
+        var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample, lastResort);
         group.Ranking = null;
         _loads++;
         var replicas = ranking is null ? FirstReplicasOf(group) : null;
@@ -429,7 +415,7 @@ public sealed class SchedulingRule : IIndexingRule
         }
         else if (_plan.Count < limit)
         {
-            looked += Wait(turn, group, filters, affinity: null);
+            looked += Wait(turn, group, limit, filters, affinity: null);
         }
         else
         {
@@ -461,9 +447,12 @@ public sealed class SchedulingRule : IIndexingRule
         PackingScore.AppliesTo(_state, group.Key.Spec.Spec) ? FirstReplicas.Of(_state, group.Sample.ServiceId) : null;
 
     /// <summary>No node can take the group's tasks now. Returns the number of nodes and tasks that were read to make room.</summary>
-    private int Wait(Turn turn, PendingGroup group, NodeFilters filters, ServiceAffinity? affinity)
+    private int Wait(Turn turn, PendingGroup group, int limit, NodeFilters filters, ServiceAffinity? affinity)
     {
+        limit -= _plan.Count;
         EmitPlan(turn);
+        if (filters.OfNode.LastResort is null && HasLastResort(group))
+            return Place(turn, group, limit, LastResort.Of(_state, _state.Tasks.Find(group.First!) ?? group.Sample));
         Explain(turn, group, filters);
         if (!MayEvict(group.Sample, filters))
         {
@@ -477,17 +466,20 @@ public sealed class SchedulingRule : IIndexingRule
         return reads;
     }
 
+    private bool HasLastResort(PendingGroup group) => _holds.HasLenderFor(_state, group.Sample)
+        || (group.Key.Spec.Spec.Placement is { MaxReplicas: > 0 } && _replaced.HasAny);
+
     private bool MayEvict(TaskRecord task, NodeFilters filters) => filters.OfNode.Priority > _priorities.Lowest
         && NodeFilters.ReservationsOf(task.Spec.Spec) is not null && _state.Services.ContainsKey(task.ServiceId);
 
-    private int PlaceByAffinity(Turn turn, PendingGroup group, int limit, ServiceAffinity affinity)
+    private int PlaceByAffinity(Turn turn, PendingGroup group, int limit, ServiceAffinity affinity, LastResort? lastResort)
     {
         // The rules read the tasks from the state.
         limit -= _plan.Count;
         EmitPlan(turn);
         group.Ranking = null;
         _loads++;
-        var filters = new NodeFilters(group.Sample, NodeDemand.Of(_state, group.Sample), affinity);
+        var filters = new NodeFilters(group.Sample, NodeDemand.Of(_state, group.Sample, lastResort), affinity);
         var placement = new AffinityPlacement(turn, group, affinity, filters, CandidatesFor(filters.OfNode), FirstReplicasOf(group));
         var fits = placement.Run(_plan, limit, NodesPerTurn);
         _placesChanged |= _plan.Count > 0;
@@ -502,7 +494,7 @@ public sealed class SchedulingRule : IIndexingRule
         else
         {
             _withAffinity.Add(group);
-            return placement.Looked + Wait(turn, group, filters, affinity);
+            return placement.Looked + Wait(turn, group, limit, filters, affinity);
         }
         return placement.Looked;
     }
@@ -539,17 +531,6 @@ public sealed class SchedulingRule : IIndexingRule
         _isPlanned = true;
         _plan.Emit(turn);
         _isPlanned = false;
-    }
-
-    private NodeFilters FiltersOf(TaskRecord task, GroupKey key, Dictionary<GroupKey, NodeFilters> cache) =>
-        cache.TryGetValue(key, out var filters) ? filters : cache[key] = _filters.Of(_state, task);
-
-    private static void Assign(Turn turn, TaskRecord task, NodeLoad node)
-    {
-        var assign = new AssignTask { TaskId = task.Id, NodeId = node.Node.Id };
-        if (task.Spec.Spec.Resources?.Reservations is { Generic.Count: > 0 } reserved)
-            assign.GenericResources.Add(node.ChooseGeneric(reserved.Generic));
-        turn.Emit(new Mutation { AssignTask = assign });
     }
 
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)

@@ -11,10 +11,10 @@ internal sealed class SharedFilters
 
     private readonly Dictionary<(NodeDemand OfNode, long NanoCpus, long MemoryBytes), NodeFilters> _byDemand = [];
 
-    public NodeFilters Of(ClusterState state, TaskRecord task)
+    public NodeFilters Of(ClusterState state, TaskRecord task, LastResort? lastResort = null)
     {
         var spec = task.Spec.Spec;
-        var ofNode = NodeDemand.Of(state, task);
+        var ofNode = NodeDemand.Of(state, task, lastResort);
         var reserved = spec.Resources?.Reservations;
         // These requirements are rare, or belong to a single service.
         if (ofNode.Pin is not null || reserved is { Generic.Count: > 0 } || spec.Placement is { MaxReplicas: > 0 }

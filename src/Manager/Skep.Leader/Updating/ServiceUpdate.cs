@@ -1,3 +1,4 @@
+using Skep.Leader.Holding;
 using Skep.Leader.Orchestration;
 using FailureAction = Skep.Wire.UpdateConfig.Types.FailureAction;
 using UpdateOrder = Skep.Wire.UpdateConfig.Types.UpdateOrder;
@@ -35,6 +36,7 @@ internal sealed class ServiceUpdate
     private readonly Queue<TaskRecord> _ended = [];
     private readonly Dictionary<string, DateTimeOffset?> _updatedTasks = [];
     private readonly HashSet<string> _failedTasks = [];
+    private bool _hasBegun;
     private DateTimeOffset? _lastArrival;
     private DateTimeOffset? _monitorUntil;
 
@@ -93,8 +95,8 @@ internal sealed class ServiceUpdate
             return UpdateProgress.Ended;
         if (_total == 0)
             return Complete(batch, service);
-        if (service.UpdateStatus is null)
-            service = SetStatus(batch, service, UpdateState.Updating, "update in progress");
+        if (!_hasBegun || service.UpdateStatus is null)
+            service = Announce(batch, service);
         Began ??= batch.Now;
         do
         {
@@ -113,6 +115,20 @@ internal sealed class ServiceUpdate
         if (_arrived.Count > 0 || (_outdated.Count > 0 && HasFreeWorker))
             return UpdateProgress.OutOfBudget;
         return _outdated.Count == 0 ? Finish(batch, service) : UpdateProgress.Waiting;
+    }
+
+    /// <summary>Writes the status, and holds the room of the tasks before any of them stops.</summary>
+    private Wire.Service Announce(TaskBatch batch, Wire.Service service)
+    {
+        _hasBegun = true;
+        var begun = service.Clone();
+        if (_config.Order == UpdateOrder.StopFirst)
+            HeldRooms.HoldTasks(batch.State, begun);
+        if (begun.UpdateStatus is null)
+            return SetStatus(batch, begun, UpdateState.Updating, "update in progress");
+        if (!begun.Equals(service))
+            batch.Put(begun);
+        return begun;
     }
 
     private void BeginSlots(TaskBatch batch, Wire.Service service)

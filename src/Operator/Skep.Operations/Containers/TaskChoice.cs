@@ -23,7 +23,15 @@ public sealed record TaskChoice(string Name, string ServiceId, string ServiceNam
     {
         var parts = name.Split('.');
         if (await ServiceAsync(api, parts[0], cancellation) is { } service)
-            return From(name, service.ID, service.Spec.Name, await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID)));
+        {
+            // A slot's tasks are found by the beginning of their names, without a list of the whole service.
+            var named = parts is [_, var slot, ..]
+                ? await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID), Filter.Name($"{service.Spec.Name}.{slot}."))
+                : [];
+            return From(name, service.ID, service.Spec.Name, named) is { Tasks.Count: > 0 } found
+                ? found
+                : From(name, service.ID, service.Spec.Name, await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID)));
+        }
         var tasks = parts.Length == 1 ? await api.Tasks.ListAsync(cancellation, Filter.Id(name)) : [];
         if (tasks.Count == 0)
             throw NotFound(name, (await api.Services.ListAsync(cancellation)).Select(other => other.Spec.Name));
@@ -34,7 +42,20 @@ public sealed record TaskChoice(string Name, string ServiceId, string ServiceNam
         return new TaskChoice(name, owner, ownerName, IsService: false, [ServiceTask.From(tasks[0], ownerName)]);
     }
 
-    /// <summary>The same, or all services of the project with this name.</summary>
+    /// <summary>Finds what is meant without listing a service's tasks, of which there may be very many.</summary>
+    /// <returns>The task is a name like web.2, or empty for the whole service.</returns>
+    /// <exception cref="CommandException">Nothing has this name, or several tasks have ids that begin with it.</exception>
+    public static async Task<(string ServiceId, string Task)> IdentifyAsync(DockerApi api, string name, CancellationToken cancellation)
+    {
+        if (!name.Contains('.', StringComparison.Ordinal) && await ServiceAsync(api, name, cancellation) is { } service)
+            return (service.ID, "");
+        var choice = await FindAsync(api, name, cancellation);
+        return choice.Tasks is [var newest, ..]
+            ? (choice.ServiceId, newest.Name)
+            : throw new CommandException($"{choice.ServiceName} has no task '{name}'. See: docker service ps {choice.ServiceName}");
+    }
+
+    /// <summary>Like <see cref="FindAsync"/>, or all services of the project with this name.</summary>
     /// <exception cref="CommandException">Nothing has this name, or several tasks have ids that begin with it.</exception>
     public static async Task<IReadOnlyList<TaskChoice>> FindAllAsync(DockerApi api, string name, CancellationToken cancellation)
     {

@@ -99,7 +99,7 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         }
         else if (!Registry.CanRun(Spec.Image))
         {
-            Become(TaskState.Rejected, $"No such image: {Spec.Image}");
+            Become(TaskState.Rejected, Registry.PullErrorOn(host.Name, Spec.Image));
         }
         else
         {

@@ -27,6 +27,15 @@ internal sealed class Registry
 
     public static bool CanRun(string image) => IsPublished(image) || RepositoryOf(image) == Local;
 
+    /// <summary>The hosts stand for engines before 29.7, and for both image stores since. No engine pulls an image by its ID.</summary>
+    public static string PullErrorOn(string host, string image) =>
+        (image.StartsWith("sha256:", StringComparison.Ordinal) ? 0 : host[^1] % 3) switch
+        {
+            0 => $"No such image: {image}",
+            1 => $"failed to resolve reference \"{image}\": {image}: not found",
+            _ => "manifest unknown",
+        };
+
     public static bool IsBroken(string image) => RepositoryOf(image) is not (Server or Job or Local);
 
     /// <returns>Null if the registry does not have the image.</returns>
