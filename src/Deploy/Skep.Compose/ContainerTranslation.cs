@@ -42,10 +42,19 @@ internal static partial class ContainerTranslation
         if (service.Entrypoint is [] && !context.IsLegacy)
             ClearEntrypoint(context, spec);
         if (service.Dns is not null || service.DnsSearch is not null || service.DnsOpt is not null)
-            spec.DNSConfig = new() { Nameservers = service.Dns?.ToList(), Search = service.DnsSearch?.ToList(), Options = service.DnsOpt?.ToList() };
+            spec.DNSConfig = new() { Nameservers = NameServersOf(context), Search = service.DnsSearch?.ToList(), Options = service.DnsOpt?.ToList() };
         if (service.SecurityOpt is { Count: > 0 } options)
             spec.Privileges = PrivilegesOf($"services.{key}.security_opt", options, findings);
         return spec;
+    }
+
+    /// <summary>An unset variable leaves an empty value.</summary>
+    private static List<string>? NameServersOf(ServiceContext context)
+    {
+        var servers = context.Service.Dns?.Where(server => server.Length > 0).ToList();
+        foreach (var server in servers?.Where(server => !Docker.GoAddress.IsAddress(server)) ?? [])
+            context.Refuse("dns", $"'{server}' is not an IP address. Give the name server's address without a port, such as 10.0.0.2");
+        return servers;
     }
 
     /// <summary>An engine takes an empty list for none given. With one empty word, it also ignores the image's command.</summary>

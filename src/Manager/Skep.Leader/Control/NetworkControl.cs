@@ -130,18 +130,18 @@ internal static class NetworkControl
 
     private static void ValidateAddresses(Wire.IPAMConfig config)
     {
-        if (!IpPrefix.TryParse(config.Subnet, out var subnet))
+        if (!Docker.GoAddress.IsPrefix(config.Subnet) || !IpPrefix.TryParse(config.Subnet, out var subnet))
             throw Refusals.InvalidArgument($"ipam configuration: invalid subnet {config.Subnet}");
         if (config.Range.Length > 0)
         {
-            if (!IpPrefix.TryParse(config.Range, out var range, out var address))
+            if (!Docker.GoAddress.IsPrefix(config.Range) || !IpPrefix.TryParse(config.Range, out var range, out var address))
                 throw Refusals.InvalidArgument($"ipam configuration: invalid range {config.Range}");
             if (range.IsV6 != subnet.IsV6 || !subnet.Contains(address))
                 throw Refusals.InvalidArgument($"ipam configuration: subnet {config.Subnet} does not contain range {config.Range}");
         }
         if (config.Gateway.Length > 0)
         {
-            if (!IpPrefix.TryParseAddress(config.Gateway, out var isV6, out var gateway))
+            if (!Docker.GoAddress.IsAddress(config.Gateway) || !IpPrefix.TryParseAddress(config.Gateway, out var isV6, out var gateway))
                 throw Refusals.InvalidArgument($"ipam configuration: invalid gateway {config.Gateway}");
             if (isV6 != subnet.IsV6 || !subnet.Contains(gateway))
                 throw Refusals.InvalidArgument($"ipam configuration: subnet {config.Subnet} does not contain gateway {config.Gateway}");

@@ -269,5 +269,25 @@ public sealed class TranslationTests
             finding => finding is { IsRefusal: true, Place: "networks.proxy" });
     }
 
+    [Theory]
+    [InlineData("pihole")]
+    [InlineData("10.0.0.2:5353")]
+    public void A_name_server_that_is_no_address_is_refused(string server)
+    {
+        var findings = Of($$""" "web": { "image": "web:1", "dns": ["10.0.0.53", "{{server}}"] }""").Findings;
+        var refusal = Assert.Single(findings, finding => finding.IsRefusal);
+        Assert.Equal("services.web.dns", refusal.Place);
+        Assert.StartsWith($"'{server}' is not an IP address", refusal.Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>Older versions of Compose keep the empty value of an unset variable.</summary>
+    [Fact]
+    public void An_empty_name_server_is_dropped()
+    {
+        var deployment = Of(""" "web": { "image": "web:1", "dns": ["", "fd00::53"] }""");
+        Assert.DoesNotContain(deployment.Findings, finding => finding.IsRefusal);
+        Assert.Equal(["fd00::53"], deployment.Services[0].Spec.TaskTemplate.ContainerSpec!.DNSConfig!.Nameservers!);
+    }
+
     private Deployment Of(string services, string rest = "") => _project.Translate(services, rest);
 }

@@ -24,9 +24,7 @@ internal static class ContainerConversion
         StopGracePeriod = spec.StopGracePeriod is { } grace ? grace.ToNanoseconds() : null,
         Healthcheck = spec.Healthcheck is { } health ? ToApi(health) : null,
         Hosts = spec.Hosts.ToApi(),
-        DNSConfig = spec.DnsConfig is { } dns
-            ? new Types.DNSConfig { Nameservers = dns.Nameservers.ToApi(), Search = dns.Search.ToApi(), Options = dns.Options.ToApi() }
-            : null,
+        DNSConfig = spec.DnsConfig?.ToApi(),
         // The API cannot show a reference without a file or runtime target. No client can create such a reference.
         Secrets = [.. spec.Secrets.Where(s => s.File is not null).Select(s => new Types.SecretReference { File = ToApi(s.File), SecretID = s.SecretId, SecretName = s.SecretName })],
         Configs = [.. spec.Configs.Where(c => c.TargetCase != Wire.ConfigReference.TargetOneofCase.None).Select(c => new Types.ConfigReference
@@ -61,6 +59,7 @@ internal static class ContainerConversion
             ReadOnly = spec.ReadOnly,
             StopGracePeriod = spec.StopGracePeriod?.ToDuration(),
             Healthcheck = spec.Healthcheck is { } health ? ToWire(health) : null,
+            DnsConfig = spec.DNSConfig?.ToWire(),
             Isolation = Words.Isolation.TryParse(spec.Isolation, out var isolation) ? isolation : default,
             OomScoreAdj = spec.OomScoreAdj,
         };
@@ -77,13 +76,6 @@ internal static class ContainerConversion
         wire.Ulimits.AddRange((spec.Ulimits ?? []).Select(u => new Wire.ContainerSpec.Types.Ulimit { Name = u.Name, Soft = u.Soft, Hard = u.Hard }));
         wire.Secrets.AddRange((spec.Secrets ?? []).Select(ToWire));
         wire.Configs.AddRange((spec.Configs ?? []).Select(ToWire));
-        if (spec.DNSConfig is { } dns)
-        {
-            wire.DnsConfig = new Wire.ContainerSpec.Types.DNSConfig();
-            wire.DnsConfig.Nameservers.Fill(dns.Nameservers);
-            wire.DnsConfig.Search.Fill(dns.Search);
-            wire.DnsConfig.Options.Fill(dns.Options);
-        }
         return wire;
     }
 

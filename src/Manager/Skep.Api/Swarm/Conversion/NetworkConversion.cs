@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 
 namespace Skep.Api.Swarm.Conversion;
@@ -39,7 +40,13 @@ internal static class NetworkConversion
             {
                 Driver = ipam.Driver?.Name ?? "",
                 Options = ipam.Driver?.Options.ToApi(),
-                Config = [.. ipam.Configs.Select(c => new Types.IPAMConfig { Subnet = Masked(c.Subnet), IPRange = Masked(c.Range), Gateway = c.Gateway, AuxAddress = c.Reserved.ToApi() })],
+                Config = [.. ipam.Configs.Select(c => new Types.IPAMConfig
+                {
+                    Subnet = ShownPrefix(c.Subnet),
+                    IPRange = ShownPrefix(c.Range),
+                    Gateway = ShownAddress(c.Gateway),
+                    AuxAddress = c.Reserved.ToApi(),
+                })],
             }
             : new Types.IPAM(),
         Internal = network.Spec.Internal,
@@ -79,18 +86,25 @@ internal static class NetworkConversion
         : new Types.IPAMOptions
         {
             Driver = options.Driver.ToApi() ?? new Types.Driver(),
-            Configs = [.. options.Configs.Select(c => new Types.SwarmIPAMConfig { Subnet = Masked(c.Subnet), Range = Masked(c.Range), Gateway = c.Gateway })],
+            Configs = [.. options.Configs.Select(c => new Types.SwarmIPAMConfig
+            {
+                Subnet = ShownPrefix(c.Subnet),
+                Range = ShownPrefix(c.Range),
+                Gateway = ShownAddress(c.Gateway),
+            })],
         };
+
+    /// <summary>Older managers have stored values that Docker 29's client cannot decode. They are left out.</summary>
+    private static string ShownAddress(string address) => GoAddress.IsAddress(address) ? address : "";
+
+    private static string ShownPrefix(string cidr) => GoAddress.IsPrefix(cidr) ? Masked(cidr) : "";
 
     /// <summary>Clears the host bits: 10.1.2.3/24 becomes 10.1.2.0/24. Invalid text is returned unchanged, and the manager refuses it.</summary>
     private static string Masked(string cidr)
     {
-        var slash = cidr.IndexOf('/');
-        if (slash < 0 || !IPAddress.TryParse(cidr[..slash], out var address) || !int.TryParse(cidr[(slash + 1)..], out var bits))
+        if (!GoAddress.IsPrefix(cidr) || cidr.Split('/') is not [var text, var length] || !IPAddress.TryParse(text, out var address))
             return cidr;
-        var bytes = address.GetAddressBytes();
-        if (bits < 0 || bits > bytes.Length * 8)
-            return cidr;
+        var (bytes, bits) = (address.GetAddressBytes(), int.Parse(length, CultureInfo.InvariantCulture));
         for (var i = 0; i < bytes.Length; i++)
             bytes[i] &= (byte)(0xFF << Math.Clamp(((i + 1) * 8) - bits, 0, 8));
         return $"{new IPAddress(bytes)}/{bits}";

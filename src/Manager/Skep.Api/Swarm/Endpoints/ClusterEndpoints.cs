@@ -183,7 +183,7 @@ internal sealed class ClusterEndpoints(SwarmAccess swarm)
             throw new ApiException(400, $"subnet size is out of range: {size}");
         foreach (var pool in pools)
         {
-            if (!IPNetwork.TryParse(pool, out var network))
+            if (!GoAddress.IsPrefix(pool) || !IPNetwork.TryParse(pool, out var network))
                 throw new ApiException(400, $"invalid CIDR: \"{pool}\"");
             if (size < network.PrefixLength)
                 throw new ApiException(400, $"invalid CIDR: \"{pool}\". Subnet size is too small for pool: {size}");

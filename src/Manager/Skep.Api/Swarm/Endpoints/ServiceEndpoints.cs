@@ -84,6 +84,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
         };
         var service = swarm.Read(context, state => Lookup.Service(state, context["id"]));
         spec.Task.Container.PullOptions = PullOptions(context, service, authFrom);
+        DnsConversion.KeepHidden(service.Spec.Task, spec.Task);
         if (!hasReplicas)
             KeepAutoscaledReplicas(service.Spec, spec);
         await swarm.CallAsync<Wire.UpdateServiceResponse>(
