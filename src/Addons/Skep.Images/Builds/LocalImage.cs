@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Skep.Images.Export;
 
 namespace Skep.Images.Builds;
 
@@ -19,10 +20,16 @@ public sealed record LocalImage(string Id, string Platform, DateTimeOffset Creat
     private static bool? WasInRegistry(JsonNode json)
     {
         if (json["Identity"] is { } identity)
-            return identity["Pull"] is JsonArray { Count: > 0 };
+            return Items(identity["Pull"]).Any(pull => !IsExport($"{pull?["Repository"]}"));
         // The classic image store gets a digest from a registry. The containerd store lists each image's own ID as one.
-        return json["RepoDigests"] is not JsonArray { Count: > 0 } digests ? false
-            : $"{digests[0]}".EndsWith($"@{json["Id"]}", StringComparison.Ordinal) ? null
+        var digest = Items(json["RepoDigests"]).Select(name => $"{name}").FirstOrDefault(name => !IsExport(name.Split('@')[0]));
+        return digest is null ? false
+            : digest.EndsWith($"@{json["Id"]}", StringComparison.Ordinal) ? null
             : true;
     }
+
+    /// <summary>Engines record a push like a pull, and the export of layers is a push.</summary>
+    private static bool IsExport(string repository) => repository.EndsWith($"/{ExportTags.Repository}", StringComparison.Ordinal);
+
+    private static JsonArray Items(JsonNode? list) => list as JsonArray ?? [];
 }
