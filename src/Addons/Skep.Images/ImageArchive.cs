@@ -27,11 +27,11 @@ public sealed class ImageArchive : IDisposable
     /// <summary>Settings and layers.</summary>
     public IReadOnlyList<ImagePart> Parts { get; private set; } = [];
 
-    /// <param name="isTemporary">Whether the file is deleted with this object.</param>
+    /// <param name="file">It is closed with the archive.</param>
     /// <exception cref="InvalidDataException">This is not what docker save writes, or it holds several images.</exception>
-    public static async Task<ImageArchive> OpenAsync(string path, CancellationToken cancellation, bool isTemporary = true)
+    public static async Task<ImageArchive> OpenAsync(FileStream file, CancellationToken cancellation)
     {
-        var archive = new ImageArchive(new FileStream(path, new FileStreamOptions { Options = isTemporary ? FileOptions.DeleteOnClose : FileOptions.None }));
+        var archive = new ImageArchive(file);
         try
         {
             await archive.ReadAsync(cancellation);
@@ -45,6 +45,22 @@ public sealed class ImageArchive : IDisposable
         catch
         {
             archive.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Reads an archive that <paramref name="save"/> writes into a temporary file.</summary>
+    public static async Task<ImageArchive> SaveAsync(Func<Stream, Task> save, CancellationToken cancellation)
+    {
+        var file = LargeTemporaryFile.Create();
+        try
+        {
+            await save(file);
+            return await OpenAsync(file, cancellation);
+        }
+        catch
+        {
+            await file.DisposeAsync();
             throw;
         }
     }
@@ -64,14 +80,6 @@ public sealed class ImageArchive : IDisposable
             throw new InvalidDataException($"the engine has pushed a different image than {id}");
         archive.ReadLayout(Manifest.IndexOf([root.Describe(platform: null)]));
         return archive;
-    }
-
-    /// <summary>It has no name, so not even a killed process leaves it behind.</summary>
-    internal static FileStream CreateTemporaryFile()
-    {
-        var file = new FileStream(Path.GetTempFileName(), FileMode.Open);
-        File.Delete(file.Name);
-        return file;
     }
 
     public Stream Open(ImagePart part) => part.From >= 0

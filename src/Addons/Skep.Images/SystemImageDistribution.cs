@@ -41,7 +41,7 @@ internal sealed class SystemImageDistribution
         var present = (await store.ArchitecturesAsync(Repository, _tag, cancellation)).ToHashSet();
         foreach (var file in _image.WithTag(_tag).Where(file => present.Add(file.Architecture)))
         {
-            using var archive = await ImageArchive.OpenAsync(file.Path, cancellation, isTemporary: false);
+            using var archive = await ImageArchive.OpenAsync(File.OpenRead(file.Path), cancellation);
             await PushAsync(store, archive, file.Architecture, cancellation);
         }
         var manager = SystemImage.ArchitectureOf((await _api.InfoAsync(cancellation)).Architecture);
@@ -69,19 +69,6 @@ internal sealed class SystemImageDistribution
         return store.AddArchitectureAsync(archive, Repository, _tag, architecture, cancellation);
     }
 
-    private async Task<ImageArchive> SaveFromManagerAsync(CancellationToken cancellation)
-    {
-        var file = Path.GetTempFileName();
-        try
-        {
-            await using (var output = File.Create(file))
-                await _api.DownloadAsync($"/images/get?names={Uri.EscapeDataString(Name)}", output.Write, cancellation);
-            return await ImageArchive.OpenAsync(file, cancellation);
-        }
-        catch
-        {
-            File.Delete(file);
-            throw;
-        }
-    }
+    private Task<ImageArchive> SaveFromManagerAsync(CancellationToken cancellation) => ImageArchive.SaveAsync(
+        output => _api.DownloadAsync($"/images/get?names={Uri.EscapeDataString(Name)}", output.Write, cancellation), cancellation);
 }

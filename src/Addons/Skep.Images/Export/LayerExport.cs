@@ -13,7 +13,7 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
     private const int PushesAtOnce = 3;
 
     private readonly RelayContainers _container = new(engine, systemImage) { Command = "receive", NeedsDisk = true };
-    private readonly FileStream _file = ImageArchive.CreateTemporaryFile();
+    private readonly FileStream _file = LargeTemporaryFile.Create();
     private readonly byte[] _key = StoreKey.Make();
     private Stream _connection = Stream.Null;
     private string _address = "";

@@ -85,7 +85,7 @@ public sealed class PushReceiver
                 return StatusCodes.Status200OK;
             case ("POST", ["v2", Repository, "blobs", "uploads"]):
                 var created = Guid.NewGuid().ToString();
-                _uploads[created] = ImageArchive.CreateTemporaryFile();
+                _uploads[created] = LargeTemporaryFile.Create();
                 return Accept(response, created);
             case ("PATCH", ["v2", Repository, "blobs", "uploads", var id]) when _uploads.TryGetValue(id, out var upload):
                 await request.Body.CopyToAsync(upload);
@@ -94,7 +94,7 @@ public sealed class PushReceiver
                 await using (upload)
                     return await FinishAsync(request, response, upload, tag: null);
             case ("PUT", ["v2", Repository, "manifests", var reference]):
-                await using (var manifest = ImageArchive.CreateTemporaryFile())
+                await using (var manifest = LargeTemporaryFile.Create())
                     return await FinishAsync(request, response, manifest, ImageRecord.IsTag(reference) ? reference : null);
             default:
                 return StatusCodes.Status404NotFound;

@@ -90,25 +90,12 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
     }
 
     /// <summary>Takes an image out of the engine, into a temporary file.</summary>
-    public async Task<ImageArchive> SaveAsync(string image, CancellationToken cancellation)
+    public Task<ImageArchive> SaveAsync(string image, CancellationToken cancellation) => ImageArchive.SaveAsync(async output =>
     {
-        var file = Path.GetTempFileName();
-        try
-        {
-            await using (var output = File.Create(file))
-            {
-                var (code, errors) = await RunAsync(["image", "save", image], output, cancellation);
-                if (code != 0)
-                    throw new CommandException($"cannot export {image} from the local engine: {errors}");
-            }
-            return await ImageArchive.OpenAsync(file, cancellation);
-        }
-        catch
-        {
-            File.Delete(file);
-            throw;
-        }
-    }
+        var (code, errors) = await RunAsync(["image", "save", image], output, cancellation);
+        if (code != 0)
+            throw new CommandException($"cannot export {image} from the local engine: {errors}");
+    }, cancellation);
 
     /// <returns>No output if it has failed.</returns>
     private async Task<(string? Output, string Errors)> ReadAsync(string[] arguments, CancellationToken cancellation)

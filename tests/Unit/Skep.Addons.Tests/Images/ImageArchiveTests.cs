@@ -9,7 +9,7 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task An_older_engines_archive_gets_a_manifest()
     {
-        using var archive = await OpenAsync(SampleArchive.Docker("below", "above", "below"));
+        using var archive = await SampleArchive.OpenAsync(SampleArchive.Docker("below", "above", "below"));
         Assert.Equal(Manifest.ImageType, archive.Root.Type);
         Assert.Equal(3, archive.Parts.Count);
         Assert.Equal([archive.Parts[0].Digest, Manifest.DigestOf("below"u8), Manifest.DigestOf("above"u8), Manifest.DigestOf("below"u8)], archive.Root.Needs);
@@ -20,7 +20,7 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task The_only_whole_image_of_an_index_is_the_image()
     {
-        using var archive = await OpenAsync(SampleArchive.Layout(("linux/amd64", "mine"), ("linux/arm64", null), ("unknown/unknown", "notes of the builder")));
+        using var archive = await SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", "mine"), ("linux/arm64", null), ("unknown/unknown", "notes of the builder")));
         Assert.False(archive.Root.IsIndex);
         Assert.Contains(Manifest.DigestOf("mine"u8), archive.Root.Needs);
         Assert.Equal(2, archive.Parts.Count);
@@ -29,7 +29,7 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task Images_for_several_processors_stay_together()
     {
-        using var archive = await OpenAsync(SampleArchive.Layout(("linux/amd64", "one"), ("linux/arm64", "other")));
+        using var archive = await SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", "one"), ("linux/arm64", "other")));
         Assert.Equal(["amd64", "arm64"], archive.Root.Images.Select(image => image["platform"]!["architecture"]!.GetValue<string>()));
         Assert.Equal(archive.Images.Select(image => image.Digest), archive.Root.Needs);
     }
@@ -37,7 +37,7 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task An_archive_without_its_layers_is_refused_with_the_cause()
     {
-        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => OpenAsync(SampleArchive.Layout(("linux/amd64", null))));
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", null))));
         Assert.Contains("containerd image store", failure.Message, StringComparison.Ordinal);
         Assert.Contains("from its own registry", failure.Message, StringComparison.Ordinal);
     }
@@ -47,11 +47,10 @@ public sealed class ImageArchiveTests
     [InlineData("no archive")]
     public async Task What_is_no_image_is_refused(string content)
     {
-        var path = Path.GetTempFileName();
-        await File.WriteAllTextAsync(path, content, TestContext.Current.CancellationToken);
-        await Assert.ThrowsAsync<InvalidDataException>(() => OpenAsync(path));
-        Assert.False(File.Exists(path));
+        var file = Stream.Null;
+        await Assert.ThrowsAsync<InvalidDataException>(() => ImageArchive.SaveAsync(
+            output => (file = output).WriteAsync(System.Text.Encoding.ASCII.GetBytes(content)).AsTask(),
+            TestContext.Current.CancellationToken));
+        Assert.False(file.CanRead);
     }
-
-    private static Task<ImageArchive> OpenAsync(string path) => ImageArchive.OpenAsync(path, TestContext.Current.CancellationToken);
 }

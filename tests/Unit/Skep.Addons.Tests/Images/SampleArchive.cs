@@ -10,6 +10,10 @@ internal static class SampleArchive
 {
     private const string Config = """{"architecture":"amd64","os":"linux","rootfs":{"type":"layers"}}""";
 
+    /// <summary>The file is deleted with the archive.</summary>
+    public static Task<ImageArchive> OpenAsync(string path) => ImageArchive.OpenAsync(
+        new FileStream(path, new FileStreamOptions { Options = FileOptions.DeleteOnClose }), Xunit.TestContext.Current.CancellationToken);
+
     /// <summary>Up to engine 24: a folder for each layer, and docker's own manifest.</summary>
     public static string Docker(params string[] layers) => Write(
         [("abc.json", Config), .. layers.Select((layer, index) => ($"{index}/layer.tar", layer)),

@@ -151,7 +151,7 @@ public sealed class StoreTests : IAsyncLifetime
         Assert.Empty(await client.ArchitecturesAsync("skep", "1", Cancellation));
         foreach (var architecture in (string[])["arm64", "amd64", "arm64"])
         {
-            using var archive = await ImageArchive.OpenAsync(SampleArchive.Docker(architecture), Cancellation);
+            using var archive = await SampleArchive.OpenAsync(SampleArchive.Docker(architecture));
             await client.AddArchitectureAsync(archive, "skep", "1", architecture, Cancellation);
             var index = new Manifest(await node.GetByteArrayAsync("/v2/skep/manifests/1", Cancellation));
             var image = index.Images.Single(image => $"{image["platform"]!["architecture"]}" == architecture);
@@ -274,7 +274,7 @@ public sealed class StoreTests : IAsyncLifetime
 
     private static async Task<PushResult> PushAsync(StoreClient client, string name, string tag, string file)
     {
-        using var archive = await ImageArchive.OpenAsync(file, Cancellation);
+        using var archive = await SampleArchive.OpenAsync(file);
         return await client.PushAsync(archive, name, tag, isDeployed: false, progress: null, Cancellation);
     }
 }
