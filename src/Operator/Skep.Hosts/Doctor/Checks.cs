@@ -11,6 +11,7 @@ public static class Checks
     public static IReadOnlyList<Check> All { get; } =
     [
         new("Docker, skepd, tunnels and forwarding", true, HealthChecks.HostFaults),
+        new("Docker socket of managers", true, SocketChecks.Find),
         new("runtime wrapper", true, WrapperChecks.Find),
         new("routes into docker_gwbridge", true, NetworkChecks.Bridges),
         new("ports between hosts", true, NetworkChecks.Ports),

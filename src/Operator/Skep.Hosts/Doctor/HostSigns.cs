@@ -11,6 +11,20 @@ public sealed record HostSigns
     /// <summary>How many writes the script times at once.</summary>
     private const int SyncedWrites = 8;
 
+    /// <summary>Docker 29's command hides images without a tag, unless it has this filter. Both lists may have the same image.</summary>
+    internal const string CountUntagged = """
+        images() { timeout 10 docker -H unix://$engine images --filter dangling=$1 --format '{{.ID}} {{.Tag}}' 2>/dev/null; }
+        echo "untagged=$({ images true; images false; } | sort -u | grep -c '<none>')"
+        """;
+
+    /// <summary>Prints the components of whoever answers on Docker's usual socket, where skepd's units should take it.</summary>
+    private const string AskSocket = $$$"""
+        if [ -n "$skepd" ] && [ -x /usr/lib/skep/docker-socket ] && [ -d /run/systemd/system ] && [ ! -e /etc/skep/no-docker-socket ]; then
+            components='{{range .Server.Components}}{{.Name}} {{end}}'
+            echo "socket=$(timeout 10 docker -H unix://{{{HostFacts.EngineSocket}}} version --format "$components" 2>/dev/null)"
+        fi
+        """;
+
     /// <summary>Prints lines of KEY=VALUE. Changes nothing, except that it writes a few small blocks beside the managers' log and removes them again.</summary>
     public const string Script = "echo \"begin=$(date +%s.%N)\"\n" + HostFacts.Script + "\n" + $$$"""
         skepd=$(pidof skepd | cut -d' ' -f1)
@@ -40,7 +54,8 @@ public sealed record HostSigns
             echo "syncs=$syncs"
             echo "busy=$(awk -v up="$(cut -d' ' -f1 /proc/uptime)" '{ print ($14 + $15) / 100, up - $22 / 100 }' "/proc/${skepd:-$dockerd}/stat" 2>/dev/null)"
         fi
-        echo "untagged=$(timeout 10 docker -H unix://$engine images --format '{{.Tag}}' 2>/dev/null | grep -c '<none>')"
+        {{{CountUntagged}}}
+        {{{AskSocket}}}
         echo "cores=$(nproc 2>/dev/null)"
         for folder in /var/lib/skep "${root:-/var/lib/docker}/swarm"; do
             [ ! -s "$folder/certificates/swarm-node.crt" ] || certificates="$certificates $(base64 <"$folder/certificates/swarm-node.crt" | tr -d '\n')"
@@ -72,6 +87,9 @@ public sealed record HostSigns
     public bool WantsNftables { get; init; }
 
     public bool LacksIpvs { get; init; }
+
+    /// <summary>Whether the engine answers on Docker's usual socket, although skepd's units should have taken it over.</summary>
+    public bool EngineKeepsSocket { get; init; }
 
     /// <summary>A route that takes all or a part of docker_gwbridge's subnet to another device; null if there is none.</summary>
     public string? BridgeOverlap { get; init; }
@@ -115,6 +133,7 @@ public sealed record HostSigns
             Thresholds = [.. Numbers("thresholds").Select(number => (int)number)],
             WantsNftables = values.ContainsKey("nftables"),
             LacksIpvs = values.GetValueOrDefault("ipvs") == "missing",
+            EngineKeepsSocket = Words("socket") is [_, ..] components && !components.Contains("Skep"),
             BridgeOverlap = (from bridge in AddressPools.Parse(Words("bridge"))
                              from route in AddressPools.Parse(Words("elsewhere"))
                              where route.PrefixLength >= bridge.PrefixLength && bridge.Contains(route.BaseAddress)

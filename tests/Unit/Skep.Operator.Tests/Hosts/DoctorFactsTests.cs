@@ -3,6 +3,7 @@ using Skep.Docker.Types;
 using Skep.Hosts;
 using Skep.Hosts.Doctor;
 using Xunit;
+using Task = System.Threading.Tasks.Task;
 
 namespace Skep.UnitTests.Hosts;
 
@@ -21,6 +22,30 @@ public sealed class DoctorFactsTests
         zSA0ZkRjEFevvDrFUWZZ+vOlCWUo4jDXfR/GG4U=
         -----END CERTIFICATE-----
         """;
+
+    /// <summary>Without --all or this filter, the docker command of version 29 hides images without a tag.</summary>
+    [Fact]
+    public async Task Untagged_images_are_counted_once_with_Docker_29s_command()
+    {
+        using var host = new StubHost("timeout grep sort");
+        host.Stub("docker", """
+            case $* in
+                *dangling=true*) printf 'built <none>\npulled <none>\n' ;;
+                *dangling=false*) printf 'pulled <none>\nweb 1\n' ;;
+                *--all*) printf 'built <none>\nintermediate <none>\npulled <none>\nweb 1\n' ;;
+                *) echo 'web 1' ;;
+            esac
+            """);
+        var (_, _, output) = await host.RunAsync(HostSigns.CountUntagged);
+        Assert.Equal(2, HostSigns.Parse(output, default, default).UntaggedImages);
+    }
+
+    [Theory]
+    [InlineData("Engine containerd runc", true)]
+    [InlineData("Engine containerd runc Skep", false)]
+    [InlineData("", false)]
+    public void The_components_say_who_answers_on_the_Docker_socket(string components, bool isEngine) =>
+        Assert.Equal(isEngine, HostSigns.Parse($"socket={components}", default, default).EngineKeepsSocket);
 
     [Fact]
     public void A_host_says_how_it_is_in_lines()

@@ -52,6 +52,10 @@ public sealed class DoctorTests
         ["a VPN's route"] = (seen => Signs(seen, "w1", signs => signs with { BridgeOverlap = "172.18.0.0/17" }), "w1", "docker_gwbridge", "ip route del 172.18.0.0/17"),
         ["a virtual IP without IPVS"] = (
             seen => Signs(seen, "w1", signs => signs with { LacksIpvs = true }), "w1", "This can affect web", "endpoint_mode: dnsrr"),
+        ["a manager whose engine has kept the Docker socket"] = (
+            seen => Signs(Signs(seen, "m2", signs => signs with { EngineKeepsSocket = true }),
+                "w1", signs => signs with { EngineKeepsSocket = true }),
+            "m2", "answers on /var/run/docker.sock", "ssh m2 sudo /usr/lib/skep/docker-socket take"),
         ["nftables"] = (seen => Signs(seen, "w1", signs => signs with { WantsNftables = true }), "w1", "nftables", "daemon.json"),
         ["an old certificate"] = (seen => Signs(seen, "w1", signs => signs with { Certificates = [new CertificateLife(Now.AddDays(-89), Now.AddDays(1))] }), "w1", "expires on 2026-12-18", "docker swarm ca --rotate"),
         ["an old CA"] = (seen => Cluster(seen, cluster => cluster with { RootEnd = Now.AddDays(-1) }), "managers", "expired on 2026-12-16", "docker swarm ca --rotate"),
