@@ -22,7 +22,7 @@ jobs:
     container:
       image: debian:12
       # The engines keep their data in /tmp, which must not be an overlay itself.
-      options: --privileged --cgroupns=host --init --volume /tmp
+      options: --privileged --cgroupns=host --init --volume /tmp --volume /lib/modules:/lib/modules:ro
     steps:
       - name: Install the tools that a workstation has
         run: |
@@ -30,6 +30,11 @@ jobs:
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl file git jq kmod libicu72 npm \
             openssl procps python3 xz-utils
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Load the kernel modules that engines cannot load from their namespaces
+        run: |
+          modprobe br_netfilter
+          # Without these, lab/vm uses a virtual machine.
+          modprobe -a ip_vs wireguard esp4 || true
       - uses: actions/checkout@v4
         with:
           # The upgrade tests build earlier releases from the history.
