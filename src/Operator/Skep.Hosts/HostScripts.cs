@@ -28,6 +28,7 @@ internal static class HostScripts
         # The newest of the versions on standard input that is the wanted one or begins with it.
         fitting() { sort -rV | grep -m1 -E "^([0-9]+:)?$(echo "$wanted" | sed 's/\./\\./g')([^0-9]|$)" || fail "its package sources have no $package $wanted$lists"; }
         {{{AddAptRepository}}}
+        {{{AddDnfRepository}}}
         {{{RequireModules}}}
         is_installed() { dpkg -s "$1" 2>/dev/null | grep -q '^Status: .* installed'; }
         if command -v apt-get >/dev/null; then
@@ -62,9 +63,7 @@ internal static class HostScripts
             find_package
             # RHEL and its relatives have no engine of their own.
             if [ -z "$versions$step" ] && [ -n "$rhel" ]; then
-                dnf install -y -q dnf-plugins-core >/dev/null 2>&1 || true
-                log=$(dnf config-manager --add-repo "${repository:-https://download.docker.com}/linux/rhel/docker-ce.repo" 2>&1) ||
-                    fail "cannot add Docker's package repository: $(echo "$log" | tail -n 1)"
+                add_dnf_repository
                 find_package
             fi
             [ -n "$versions" ] || fail "dnf found no Docker Engine. Install it by hand: https://docs.docker.com/engine/install/"
@@ -106,6 +105,19 @@ internal static class HostScripts
             download gpg $key
             printf 'Types: deb\nURIs: %s\nSuites: %s\nComponents: stable\nSigned-By: %s\n' "$url" "$suite" $key \
                 >/etc/apt/sources.list.d/docker.sources
+        }
+        """;
+
+    /// <summary>A part of <see cref="InstallEngine"/>. A mirror's own docker-ce.repo names Docker's site.</summary>
+    private const string AddDnfRepository = """
+        add_dnf_repository() {
+            url=${repository:-https://download.docker.com}/linux/rhel file=/etc/yum.repos.d/docker-ce.repo
+            umask 022
+            printf '%s\n' '[docker-ce-stable]' 'name=Docker CE Stable' "baseurl=$url/$rhel/\$basearch/stable" \
+                enabled=1 gpgcheck=1 "gpgkey=$url/gpg" >$file
+            # A repository that does not answer would fail every later dnf command.
+            log=$(dnf -q -y makecache --repo docker-ce-stable 2>&1) ||
+                { rm $file; fail "cannot read the package repository $url: $(echo "$log" | tail -n 1)"; }
         }
         """;
 
@@ -167,14 +179,16 @@ internal static class HostScripts
         sysctl -q -e -p /etc/sysctl.d/90-skep.conf
         """;
 
-    /// <summary>Standard input is an archive of <see cref="PackageFolder"/>.</summary>
+    /// <summary>Standard input is an archive of <see cref="PackageFolder"/>. /tmp may be a small tmpfs.</summary>
     public const string InstallSkepd = """
         set -e
-        work=$(mktemp -d); trap 'rm -rf "$work"' EXIT
-        tar -C "$work" -x
+        export TMPDIR="${TMPDIR:-/var/tmp}"
+        work=$(mktemp -d); trap 'rm -rf "$work"' EXIT; trap 'exit 1' HUP INT PIPE TERM
+        log=$(tar -C "$work" -x 2>&1) || { echo "cannot copy the packages to $TMPDIR: $(echo "$log" | head -n 1)" >&2; exit 1; }
         ! command -v dpkg >/dev/null || dpkg --configure -a >/dev/null 2>&1 || true
         tool=skep; ! command -v dpkg >/dev/null || ls "$work"/skep[_-]* >/dev/null 2>&1 || tool=
-        log=$(SKEP_NO_PACKAGE_CACHE=1 sh "$work/install" --from "$work" skepd $tool 2>&1) || { echo "$log" | sed -n 's/^install: //p' | tail -n 1 >&2; exit 1; }
+        log=$(SKEP_NO_PACKAGE_CACHE=1 sh "$work/install" --from "$work" skepd $tool 2>&1) ||
+            { echo "$log" | tail -n 1 | sed 's/^install: //' >&2; exit 1; }
         for i in $(seq 60); do docker -H unix:///run/skep.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
         echo "skepd was installed but is not responding. See: journalctl -u skepd" >&2; exit 1
         """;

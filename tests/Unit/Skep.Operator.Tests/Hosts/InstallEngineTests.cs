@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Skep.Hosts;
 using Xunit;
 
@@ -21,16 +20,13 @@ public sealed class InstallEngineTests : IDisposable
         case "$*" in *search*) printf 'S | Name   | Type    | Version           | Arch   | Repository\n--+--------+\nv | docker | package | 27.5.1_ce-220.3   | x86_64 | main\nv | docker | package | 26.1.5_ce-219.1   | x86_64 | main\n' ;; esac
         """;
 
-    private readonly DirectoryInfo _programs = Directory.CreateTempSubdirectory("skep-install-");
+    private readonly StubHost _host = new("sh awk sed grep sort head tail date cat printf timeout env rm");
 
-    public InstallEngineTests()
-    {
-        foreach (var tool in new[] { "sh", "awk", "sed", "grep", "sort", "head", "tail", "date", "cat", "printf", "timeout", "env" })
-            File.CreateSymbolicLink(Path.Combine(_programs.FullName, tool), new[] { "/usr/bin", "/bin" }.Select(folder => Path.Combine(folder, tool)).First(File.Exists));
-        Program("sleep", "");
-    }
+    public InstallEngineTests() => _host.Stub("sleep");
 
-    public void Dispose() => _programs.Delete(recursive: true);
+    private string RepositoryFile => _host.PathOf("docker-ce.repo");
+
+    public void Dispose() => _host.Dispose();
 
     [Theory]
     [InlineData("apt-get", "26.1", "docker.io=26.1.5+dfsg1-9")]
@@ -43,7 +39,8 @@ public sealed class InstallEngineTests : IDisposable
     {
         Managers(manager);
         Assert.Equal((0, ""), await RunAsync(version));
-        Assert.Contains($"{package} ", string.Join(' ', File.ReadAllText(Log).Split('\n').Last(line => line.Contains("install", StringComparison.Ordinal)).Split(' ').Append("")), StringComparison.Ordinal);
+        var install = _host.Log.Split('\n').Last(line => line.Contains("install", StringComparison.Ordinal));
+        Assert.Contains($"{package} ", $"{install} ", StringComparison.Ordinal);
     }
 
     [Theory]
@@ -55,16 +52,19 @@ public sealed class InstallEngineTests : IDisposable
     {
         Managers(manager);
         Assert.Equal((1, reason), await RunAsync(version));
-        Assert.DoesNotContain("install", File.ReadAllText(Log), StringComparison.Ordinal);
+        Assert.DoesNotContain("install", _host.Log, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task It_waits_for_others_who_install_packages_and_says_why_it_failed()
     {
         Managers("apt-get");
-        Program("apt-get", $"""
+        _host.Stub("apt-get", $"""
             case "$2" in install)
-                if [ ! -e {_programs.FullName}/third ]; then : >{_programs.FullName}/third; echo 'E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt-get)'; exit 100; fi
+                if [ ! -e {_host.Folder}/third ]; then
+                    : >{_host.Folder}/third
+                    echo 'E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 7 (apt-get)'; exit 100
+                fi
                 echo 'E: You do not have enough free space'; exit 100 ;;
             esac
             """);
@@ -77,9 +77,9 @@ public sealed class InstallEngineTests : IDisposable
     public async Task No_second_engine_is_installed(string present, string reason)
     {
         Managers("apt-get");
-        Program(present, "");
+        _host.Stub(present, "");
         Assert.Contains(reason, (await RunAsync("")).Reason, StringComparison.Ordinal);
-        Assert.DoesNotContain("apt-get", File.ReadAllText(Log), StringComparison.Ordinal);
+        Assert.DoesNotContain("apt-get", _host.Log, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -87,15 +87,31 @@ public sealed class InstallEngineTests : IDisposable
     [InlineData("10", true)]
     public async Task Rhel_gets_Dockers_repository(string major, bool needsModules)
     {
-        Program("rpm", $"echo {major}");
-        Program("uname", "echo 6.12");
-        Program("dnf", $"""
-            case "$*" in "install -y -q docker-ce") exit 1 ;; esac
-            grep -q add-repo {Log} || exit 0
-            {Dnf}
-            """);
+        Rhel(major);
         Assert.StartsWith("dnf could not install docker-ce", (await RunAsync("", step: "")).Reason, StringComparison.Ordinal);
-        Assert.Equal(needsModules, File.ReadAllText(Log).Contains("kernel-modules-extra-6.12", StringComparison.Ordinal));
+        Assert.Equal(needsModules, _host.Log.Contains("kernel-modules-extra-6.12", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", "https://download.docker.com")]
+    [InlineData("https://mirror.test/docker-ce", "https://mirror.test/docker-ce")]
+    public async Task On_rhel_packages_and_their_key_come_from_the_engine_source(string repository, string url)
+    {
+        Rhel("9");
+        await RunAsync("", step: "", repository: repository);
+        string[] expected = [$"baseurl={url}/linux/rhel/9/$basearch/stable", "gpgcheck=1", $"gpgkey={url}/linux/rhel/gpg"];
+        Assert.Equal(expected, File.ReadLines(RepositoryFile).Intersect(expected));
+    }
+
+    /// <summary>It would fail every later dnf command.</summary>
+    [Fact]
+    public async Task A_repository_that_does_not_answer_is_removed_again()
+    {
+        Rhel("9", makeCache: "echo 'Error: Failed to download metadata'; exit 1");
+        Assert.Equal(
+            (1, "cannot read the package repository https://mirror.test/linux/rhel: Error: Failed to download metadata"),
+            await RunAsync("", step: "", repository: "https://mirror.test"));
+        Assert.False(File.Exists(RepositoryFile));
     }
 
     [Theory]
@@ -103,43 +119,44 @@ public sealed class InstallEngineTests : IDisposable
     [InlineData(false)]
     public async Task A_kernel_whose_modules_have_left_the_repository_is_replaced_before_the_engine_starts(bool isInstalled)
     {
-        Program("rpm", "echo 10");
-        Program("uname", "echo 6.12");
-        Program("systemctl", "");
-        Program("dnf", $"case $* in *extra-6.12) exit 1 ;; esac\n{Dnf}");
+        _host.Stub("rpm", "echo 10");
+        _host.Stub("uname", "echo 6.12");
+        _host.Stub("systemctl", "");
+        _host.Stub("dnf", $"case $* in *extra-6.12) exit 1 ;; esac\n{Dnf}");
         var (code, reason) = await RunAsync("", step: "", isInstalled ? HostScripts.StartEngine : HostScripts.InstallEngine);
         Assert.Equal(1, code);
         Assert.EndsWith("sudo reboot", reason, StringComparison.Ordinal);
-        Assert.EndsWith("dnf upgrade -y -q kernel*\n", File.ReadAllText(Log), StringComparison.Ordinal);
+        Assert.EndsWith("dnf upgrade -y -q kernel*\n", _host.Log, StringComparison.Ordinal);
     }
-
-    private string Log => Path.Combine(_programs.FullName, "log");
 
     private void Managers(string manager)
     {
-        File.WriteAllText(Log, "");
         if (manager == "apt-get")
         {
-            Program("apt-cache", Apt);
-            Program("dpkg", "[ \"$1\" != -s ]");
+            _host.Stub("apt-cache", Apt);
+            _host.Stub("dpkg", "[ \"$1\" != -s ]");
         }
-        Program(manager, manager switch { "dnf" => Dnf, "zypper" => Zypper, _ => "" });
+        _host.Stub(manager, manager switch { "dnf" => Dnf, "zypper" => Zypper, _ => "" });
     }
 
-    private void Program(string name, string script)
+    /// <summary>A dnf that finds the engine only in Docker's repository, and fails to install it, which ends the script.</summary>
+    private void Rhel(string major, string makeCache = "")
     {
-        var file = Path.Combine(_programs.FullName, name);
-        File.WriteAllText(file, $"#!/bin/sh\necho \"{name} $*\" >>{Log}\n{script}\n");
-        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserExecute | UnixFileMode.UserWrite);
+        _host.Stub("rpm", $"echo {major}");
+        _host.Stub("uname", "echo 6.12");
+        _host.Stub("dnf", $"""
+            case "$*" in "install -y -q docker-ce") exit 1 ;; *makecache*) {makeCache} ;; esac
+            [ -e {RepositoryFile} ] || exit 0
+            {Dnf}
+            """);
     }
 
     /// <returns>The exit code, and the last line of errors.</returns>
     private async Task<(int Code, string Reason)> RunAsync(
-        string version, string step = "download", string text = HostScripts.InstallEngine)
+        string version, string step = "download", string text = HostScripts.InstallEngine, string repository = "")
     {
-        using var script = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", text, "sh", version, step]) { Environment = { ["PATH"] = _programs.FullName }, RedirectStandardError = true })!;
-        var errors = await script.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await script.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (script.ExitCode, errors.TrimEnd().Split('\n')[^1]);
+        var script = text.Replace("/etc/yum.repos.d", _host.Folder, StringComparison.Ordinal);
+        var (code, reason, _) = await _host.RunAsync(script, version, step, repository);
+        return (code, reason);
     }
 }
