@@ -42,19 +42,20 @@ internal static partial class ContainerTranslation
         if (service.Entrypoint is [] && !context.IsLegacy)
             ClearEntrypoint(context, spec);
         if (service.Dns is not null || service.DnsSearch is not null || service.DnsOpt is not null)
-            spec.DNSConfig = new() { Nameservers = NameServersOf(context), Search = service.DnsSearch?.ToList(), Options = service.DnsOpt?.ToList() };
+            spec.DNSConfig = DnsOf(context);
         if (service.SecurityOpt is { Count: > 0 } options)
             spec.Privileges = PrivilegesOf($"services.{key}.security_opt", options, findings);
         return spec;
     }
 
-    /// <summary>An unset variable leaves an empty value.</summary>
-    private static List<string>? NameServersOf(ServiceContext context)
+    private static DNSConfig DnsOf(ServiceContext context)
     {
-        var servers = context.Service.Dns?.Where(server => server.Length > 0).ToList();
+        var service = context.Service;
+        // An unset variable leaves an empty value.
+        var servers = service.Dns?.Where(server => server.Length > 0).ToList();
         foreach (var server in servers?.Where(server => !Docker.GoAddress.IsAddress(server)) ?? [])
-            context.Refuse("dns", $"'{server}' is not an IP address. Give the name server's address without a port, such as 10.0.0.2");
-        return servers;
+            context.Refuse("dns", $"'{server}' is not an IP address. Use an address without a port, such as 10.0.0.2");
+        return new() { Nameservers = servers, Search = service.DnsSearch?.ToList(), Options = service.DnsOpt?.ToList() };
     }
 
     /// <summary>An engine takes an empty list for none given. With one empty word, it also ignores the image's command.</summary>

@@ -18,9 +18,11 @@ public static class GoAddress
 
     /// <summary>An address with a length, such as 10.0.1.0/24. It may have host bits.</summary>
     public static bool IsPrefix(string text) =>
-        text.Split('/') is [var address, var bits] && (IsV4(address) ? IsNumber(bits, max: 32) : IsV6(address) && IsNumber(bits, max: 128));
+        text.Split('/') is [var address, var bits]
+        && (IsV4(address) ? IsNumber(bits, max: 32) : IsV6(address) && IsNumber(bits, max: 128));
 
-    private static bool IsV4(string text) => text.Split('.') is { Length: 4 } parts && parts.All(part => IsNumber(part, max: 255));
+    private static bool IsV4(string text) =>
+        text.Split('.') is { Length: 4 } parts && parts.All(part => IsNumber(part, max: 255));
 
     private static bool IsV6(string text)
     {

@@ -141,7 +141,8 @@ internal static class NetworkControl
         }
         if (config.Gateway.Length > 0)
         {
-            if (!Docker.GoAddress.IsAddress(config.Gateway) || !IpPrefix.TryParseAddress(config.Gateway, out var isV6, out var gateway))
+            if (!Docker.GoAddress.IsAddress(config.Gateway)
+                || !IpPrefix.TryParseAddress(config.Gateway, out var isV6, out var gateway))
                 throw Refusals.InvalidArgument($"ipam configuration: invalid gateway {config.Gateway}");
             if (isV6 != subnet.IsV6 || !subnet.Contains(gateway))
                 throw Refusals.InvalidArgument($"ipam configuration: subnet {config.Subnet} does not contain gateway {config.Gateway}");

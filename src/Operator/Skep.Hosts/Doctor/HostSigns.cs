@@ -11,7 +11,7 @@ public sealed record HostSigns
     /// <summary>How many writes the script times at once.</summary>
     private const int SyncedWrites = 8;
 
-    /// <summary>Docker 29's command hides images without a tag, unless it has this filter. Both lists may have the same image.</summary>
+    /// <summary>Without this filter, Docker 29's command hides untagged images. An image may be in both lists.</summary>
     internal const string CountUntagged = """
         images() { timeout 10 docker -H unix://$engine images --filter dangling=$1 --format '{{.ID}} {{.Tag}}' 2>/dev/null; }
         echo "untagged=$({ images true; images false; } | sort -u | grep -c '<none>')"
@@ -19,7 +19,8 @@ public sealed record HostSigns
 
     /// <summary>Prints the components of whoever answers on Docker's usual socket, where skepd's units should take it.</summary>
     private const string AskSocket = $$$"""
-        if [ -n "$skepd" ] && [ -x /usr/lib/skep/docker-socket ] && [ -d /run/systemd/system ] && [ ! -e /etc/skep/no-docker-socket ]; then
+        if [ -n "$skepd" ] && [ -x /usr/lib/skep/docker-socket ] && [ -d /run/systemd/system ] &&
+            [ ! -e /etc/skep/no-docker-socket ]; then
             components='{{range .Server.Components}}{{.Name}} {{end}}'
             echo "socket=$(timeout 10 docker -H unix://{{{HostFacts.EngineSocket}}} version --format "$components" 2>/dev/null)"
         fi

@@ -20,7 +20,8 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task The_only_whole_image_of_an_index_is_the_image()
     {
-        using var archive = await SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", "mine"), ("linux/arm64", null), ("unknown/unknown", "notes of the builder")));
+        using var archive = await SampleArchive.OpenAsync(
+            SampleArchive.Layout(("linux/amd64", "mine"), ("linux/arm64", null), ("unknown/unknown", "notes of the builder")));
         Assert.False(archive.Root.IsIndex);
         Assert.Contains(Manifest.DigestOf("mine"u8), archive.Root.Needs);
         Assert.Equal(2, archive.Parts.Count);
@@ -37,7 +38,8 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task An_archive_without_its_layers_is_refused_with_the_cause()
     {
-        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", null))));
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(
+            () => SampleArchive.OpenAsync(SampleArchive.Layout(("linux/amd64", null))));
         Assert.Contains("containerd image store", failure.Message, StringComparison.Ordinal);
         Assert.Contains("from its own registry", failure.Message, StringComparison.Ordinal);
     }

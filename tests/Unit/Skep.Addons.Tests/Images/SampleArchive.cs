@@ -12,7 +12,8 @@ internal static class SampleArchive
 
     /// <summary>The file is deleted with the archive.</summary>
     public static Task<ImageArchive> OpenAsync(string path) => ImageArchive.OpenAsync(
-        new FileStream(path, new FileStreamOptions { Options = FileOptions.DeleteOnClose }), Xunit.TestContext.Current.CancellationToken);
+        new FileStream(path, new FileStreamOptions { Options = FileOptions.DeleteOnClose }),
+        Xunit.TestContext.Current.CancellationToken);
 
     /// <summary>Up to engine 24: a folder for each layer, and docker's own manifest.</summary>
     public static string Docker(params string[] layers) => Write(

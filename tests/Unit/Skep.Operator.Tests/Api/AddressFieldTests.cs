@@ -43,8 +43,12 @@ public sealed class AddressFieldTests
         var withDefaults = await host.GetAsync("/services/web?insertDefaults=true");
         var task = (await Eventually.SeeAsync("a task", 30, () => host.GetAsync("/tasks"), tasks => tasks.AsArray().Count > 0))[0]!;
         JsonNode?[] templates =
-            [service["Spec"]!["TaskTemplate"], service["PreviousSpec"]!["TaskTemplate"], withDefaults["Spec"]!["TaskTemplate"], task["Spec"]];
-        Assert.All(templates, spec => Assert.Equal($"[\"{Valid}\"]", spec!["ContainerSpec"]!["DNSConfig"]!["Nameservers"]!.ToJsonString()));
+        [
+            service["Spec"]!["TaskTemplate"], service["PreviousSpec"]!["TaskTemplate"],
+            withDefaults["Spec"]!["TaskTemplate"], task["Spec"],
+        ];
+        Assert.All(templates, spec =>
+            Assert.Equal($"[\"{Valid}\"]", spec!["ContainerSpec"]!["DNSConfig"]!["Nameservers"]!.ToJsonString()));
     }
 
     [Fact]
@@ -114,7 +118,8 @@ public sealed class AddressFieldTests
     }
 
     private static string Spec(params string[] servers) => $$"""
-        {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"box:1","DNSConfig":{"Nameservers":["{{string.Join("\",\"", servers)}}"]} } } }
+        {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"box:1",
+        "DNSConfig":{"Nameservers":["{{string.Join("\",\"", servers)}}"]} } } }
         """;
 
     private static Wire.TaskSpec Stored(SwarmHost host) => host.Store.Read(state => state.ServiceByName("web")!.Spec.Task);

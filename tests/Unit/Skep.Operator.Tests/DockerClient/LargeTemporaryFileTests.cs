@@ -30,7 +30,8 @@ public sealed class LargeTemporaryFileTests
     public void A_usual_folder_on_a_disk_is_used() => Assert.Equal(s_onDisk, FolderOf(usual: s_onDisk, onDisk: InMemory));
 
     [Fact]
-    public void A_tmpfs_is_used_if_nothing_else_is_writable() => Assert.Equal(InMemory, FolderOf(InMemory, onDisk: "/no/such/folder"));
+    public void A_tmpfs_is_used_if_nothing_else_is_writable() =>
+        Assert.Equal(InMemory, FolderOf(InMemory, onDisk: "/no/such/folder"));
 
     [Fact]
     public void The_file_is_private_and_has_no_name()

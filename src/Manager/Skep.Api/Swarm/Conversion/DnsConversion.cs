@@ -38,6 +38,10 @@ internal static class DnsConversion
             wanted.Container.DnsConfig = stored.Clone();
     }
 
-    private static WireDns Shown(WireDns dns) =>
-        new() { Nameservers = { dns.Nameservers.Where(GoAddress.IsAddress) }, Search = { dns.Search }, Options = { dns.Options } };
+    private static WireDns Shown(WireDns dns) => new()
+    {
+        Nameservers = { dns.Nameservers.Where(GoAddress.IsAddress) },
+        Search = { dns.Search },
+        Options = { dns.Options },
+    };
 }

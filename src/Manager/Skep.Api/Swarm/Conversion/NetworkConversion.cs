@@ -102,7 +102,8 @@ internal static class NetworkConversion
     /// <summary>Clears the host bits: 10.1.2.3/24 becomes 10.1.2.0/24. Invalid text is returned unchanged, and the manager refuses it.</summary>
     private static string Masked(string cidr)
     {
-        if (!GoAddress.IsPrefix(cidr) || cidr.Split('/') is not [var text, var length] || !IPAddress.TryParse(text, out var address))
+        if (!GoAddress.IsPrefix(cidr) || cidr.Split('/') is not [var text, var length]
+            || !IPAddress.TryParse(text, out var address))
             return cidr;
         var (bytes, bits) = (address.GetAddressBytes(), int.Parse(length, CultureInfo.InvariantCulture));
         for (var i = 0; i < bytes.Length; i++)
