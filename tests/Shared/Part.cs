@@ -27,6 +27,7 @@ internal enum Part
     Tutorial, // the tutorial, the first deployment and the macOS archives
     Upgrade2, // from release 0.2.0
     Upgrade3, // from release 0.3.0
+    Upgrade4, // from release 0.4.0
     Upkeep, // log rotation, image removal and skep uninstall
     Volumes, // backups, restores and moves
     Wireguard, // the mesh and the firewall

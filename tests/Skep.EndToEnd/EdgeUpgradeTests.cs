@@ -22,6 +22,10 @@ public sealed class EdgeUpgradeTests(SecondCluster second) : SecondClusterTest(s
     [Long(Part.Upgrade3)]
     public Task The_proxy_of_0_3_keeps_its_options_its_CA_and_its_certificates() => TestAsync("0.3.0");
 
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task The_proxy_of_0_4_keeps_its_options_its_CA_and_its_certificates() => TestAsync("0.4.0");
+
     private async Task TestAsync(string version)
     {
         var release = await Release.BuildAsync(version);

@@ -38,6 +38,15 @@ public sealed class LifecycleTests
     public Task Json_output_has_all_fields_of_release_0_3() => LabScript.RunAsync("json", minutes: 30, "0.3.0");
 
     [Fact]
+    [Long(Part.Upgrade4)]
+    public Task Release_0_4_is_upgraded_with_its_addons_users_and_backups_under_load() =>
+        LabScript.RunAsync("upgrade", minutes: 40, "0.4.0");
+
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task Json_output_has_all_fields_of_release_0_4() => LabScript.RunAsync("json", minutes: 30, "0.4.0");
+
+    [Fact]
     [Long(Part.Disaster)]
     public Task One_command_recovers_a_destroyed_cluster_and_can_be_killed() =>
         LabScript.RunAsync("disaster", minutes: 40);

@@ -25,6 +25,15 @@ public sealed class ReleaseUpgradeTests
     [Long(Part.Upgrade3)]
     public Task An_upgrade_from_0_3_can_be_rolled_back_until_the_first_join_token() => TestAsync("0.3.0", RollBackAsync);
 
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task A_rolling_upgrade_from_0_4_keeps_containers_secrets_schedules_and_every_write() =>
+        TestAsync("0.4.0", UpgradeAsync);
+
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task An_upgrade_from_0_4_can_be_rolled_back_with_its_join_tokens() => TestAsync("0.4.0", RollBackWithTokensAsync);
+
     private static async Task TestAsync(string version, Func<Hosts, Release, Task> test)
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
@@ -92,6 +101,24 @@ public sealed class ReleaseUpgradeTests
         await ReplaceAsync(hosts, "h3", SkepdPeer.Program);
         await Eventually.SeeAsync("the first token", 30, () => SkepTool.Try(create), result => result.ExitCode == 0);
         Assert.Equal("ann", $"{Assert.Single(await EngineHttp.ListAsync(SkepdPeer.SocketOn(hosts, "h3"), "/skep/tokens"))?["ID"]}");
+    }
+
+    private static async Task RollBackWithTokensAsync(Hosts hosts, Release release)
+    {
+        var socket = SkepdPeer.SocketOn(hosts, "h1");
+        await CreateClusterAsync(hosts, release);
+        await RunAsync(release.Skep, ["-H", socket, "node", "token", "create", "ann", "--untrusted"]);
+        foreach (var manager in Managers)
+            await ReplaceAsync(hosts, manager, SkepdPeer.Program);
+        await SkepTool.Run("-H", socket, "node", "token", "create", "bob", "--untrusted");
+        await DockerAsync(hosts, "h1", $"{Cluster.Create} --name web box:1 sleep 1d");
+        var containers = await WaitForContainersAsync(hosts, 1);
+
+        foreach (var manager in Managers)
+            await ReplaceAsync(hosts, manager, release.Skepd);
+        Assert.Equal(["ann", "bob"], (await EngineHttp.ListAsync(socket, "/skep/tokens")).Select(token => $"{token?["ID"]}").Order());
+        await DockerAsync(hosts, "h1", "service scale --detach web=2");
+        Assert.Contains(containers[0], await WaitForContainersAsync(hosts, 2));
     }
 
     private static async Task ReplaceAsync(Hosts hosts, string host, string skepd)

@@ -36,6 +36,11 @@ public sealed class ReleasedProjectTests
     public Task A_project_of_0_3_is_unchanged_and_shares_its_records_with_the_old_client_and_stock_managers() =>
         TestAsync("0.3.0", ["deploy", "deploy", "deploy", "rollback"]);
 
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task A_project_of_0_4_is_unchanged_and_shares_its_records_with_the_old_client_and_stock_managers() =>
+        TestAsync("0.4.0", ["deploy", "deploy", "deploy", "rollback"]);
+
     /// <param name="actions">The releases that must be recorded. Release 0.2.0 records none, so its work is adopted.</param>
     private static async Task TestAsync(string version, string[] actions)
     {

@@ -24,7 +24,7 @@ public sealed class StoredDataTests : IAsyncDisposable
         await File.WriteAllTextAsync(membership, (await File.ReadAllTextAsync(membership)).Replace($":{StoredPort}", $":{_skepd.ClusterPort}", StringComparison.Ordinal));
         Assert.Null(await _skepd.StartAsync());
         Assert.Equal(["late", "service1", "service2", "service3"], await _skepd.ServicesAsync());
-        await EverythingIsThere();
+        await EverythingIsThere(version);
         // It takes changes, and has them after the next start.
         (await _skepd.CreateServiceAsync("new")).EnsureSuccessStatusCode();
         Assert.Equal(0, await _skepd.StopAsync());
@@ -39,13 +39,16 @@ public sealed class StoredDataTests : IAsyncDisposable
         await SkepTool.Run("restore", $"{Stored(version)}/cluster.skep", "--data-dir", _skepd.DataDirectory, "--advertise-addr", _skepd.Address, "--listen-addr", _skepd.Address);
         Assert.Null(await _skepd.StartAsync());
         Assert.Equal(["service1", "service2", "service3"], await _skepd.ServicesAsync());
-        await EverythingIsThere();
+        await EverythingIsThere(version);
     }
 
     private static string Stored(string version) => $"{Hosts.Repository}/tests/Skep.EndToEnd/Stored/{version}";
 
-    private async Task EverythingIsThere()
+    private async Task EverythingIsThere(string version)
     {
+        // The snapshot has the first token, and the log the second.
+        string[] tokens = version == "0.1.0" ? [] : ["ann", "bob"];
+        Assert.Equal(tokens, (await Get("/skep/tokens")).AsArray().Select(token => $"{token?["ID"]}").Order());
         Assert.Equal("backend", await NameOf("/networks/backend"));
         Assert.Equal("password", await NameOf("/secrets/password"));
         Assert.Equal("settings", await NameOf("/configs/settings"));

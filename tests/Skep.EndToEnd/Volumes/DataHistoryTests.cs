@@ -212,13 +212,19 @@ public sealed class DataHistoryTests
         """;
 }
 
-[Long(Part.Upgrade3)]
 public sealed class DataUpgradeTests
 {
     [Fact]
-    public async Task Two_versions_take_turns_with_a_volume()
+    [Long(Part.Upgrade3)]
+    public Task Release_0_3_and_this_version_take_turns_with_a_volume() => TakeTurnsAsync("0.3.0");
+
+    [Fact]
+    [Long(Part.Upgrade4)]
+    public Task Release_0_4_and_this_version_take_turns_with_a_volume() => TakeTurnsAsync("0.4.0");
+
+    private static async Task TakeTurnsAsync(string version)
     {
-        var release = await Release.BuildAsync("0.3.0");
+        var release = await Release.BuildAsync(version);
         await using var cluster = await VolumeCluster.StartAsync();
         var image = await cluster.LoadImageAsync(release.Skep);
         async Task OldAsync(string line) => (await cluster.TrySkepAsync(line, release.Skep)).OrFail();

@@ -8,7 +8,7 @@ namespace Skep.UnitTests.Compatibility;
 /// <summary>Every command, argument and flag of each release still parses as it did. More may be added.</summary>
 public sealed class ReleasedCommandsTests
 {
-    public static TheoryData<string> Releases => ["0.2.0", "0.3.0"];
+    public static TheoryData<string> Releases => ["0.2.0", "0.3.0", "0.4.0"];
 
     [Theory]
     [MemberData(nameof(Releases))]

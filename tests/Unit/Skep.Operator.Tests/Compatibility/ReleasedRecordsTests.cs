@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Docker;
+using Skep.Docker.Grants;
 using Skep.Docker.Json;
 using Skep.Edge.Certificates;
 using Skep.Hosts.Access;
@@ -22,27 +23,28 @@ using Types = Skep.Docker.Types;
 
 namespace Skep.UnitTests.Compatibility;
 
-/// <summary>Today's code reads the records that release 0.3.0 has written. lab/records creates the fixture.</summary>
-public sealed class ReleasedRecordsTests : IAsyncLifetime
+/// <summary>Today's code reads the records that a release has written. lab/records creates the fixtures.</summary>
+public abstract class ReleasedRecordsTests(string version) : IAsyncLifetime
 {
-    private static readonly JsonNode s_fixture =
-        JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", "records-0.3.0.json")))!;
-
-    private static readonly List<Types.ConfigSpec> s_configs = Specs<Types.ConfigSpec>("Configs");
-    private static readonly List<Types.SecretSpec> s_secrets = Specs<Types.SecretSpec>("Secrets");
+    private readonly JsonNode _fixture =
+        JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Compatibility", $"records-{version}.json")))!;
 
     private TeamsHost _teams = null!;
     private DockerApi _api = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    private List<Types.ConfigSpec> Configs => Specs<Types.ConfigSpec>("Configs");
+
+    private List<Types.SecretSpec> Secrets => Specs<Types.SecretSpec>("Secrets");
+
     public async ValueTask InitializeAsync()
     {
         _teams = await TeamsHost.StartAsync();
         _api = DockerApi.Connect($"unix://{_teams.As("admin").SocketPath}");
-        foreach (var config in s_configs)
+        foreach (var config in Configs)
             await _api.Configs.CreateAsync(config, Cancellation);
-        foreach (var secret in s_secrets)
+        foreach (var secret in Secrets)
         {
             // A lock's data means nothing, and was gone before it could be read.
             await _api.Secrets.CreateAsync(new() { Name = secret.Name, Labels = secret.Labels, Data = secret.Data ?? [0] }, Cancellation);
@@ -51,6 +53,7 @@ public sealed class ReleasedRecordsTests : IAsyncLifetime
 
     public ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         _api.Dispose();
         return _teams.DisposeAsync();
     }
@@ -62,7 +65,7 @@ public sealed class ReleasedRecordsTests : IAsyncLifetime
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
             .Select(line => $"^{Regex.Replace(Regex.Escape(line.Split('`')[1]), @"[A-Z]+|\\\*", ".*")}$")
             .ToList();
-        var names = s_configs.Select(config => config.Name).Concat(s_secrets.Select(secret => secret.Name));
+        var names = Configs.Select(config => config.Name).Concat(Secrets.Select(secret => secret.Name));
         Assert.All(names, name => Assert.Contains(patterns, pattern => Regex.IsMatch(name, pattern)));
     }
 
@@ -71,7 +74,7 @@ public sealed class ReleasedRecordsTests : IAsyncLifetime
     {
         var release = (await new ReleaseStore(_api).ReadAsync("shop", Cancellation)).Current!;
         Assert.Equal("shop_web", Assert.Single(release.Content!.Services).Name);
-        Assert.Equal(s_configs.Single(config => config.Name == release.ConfigName).Labels, release.ToLabels());
+        Assert.Equal(Configs.Single(config => config.Name == release.ConfigName).Labels, release.ToLabels());
         Assert.Equal("m1", (await new VolumeRecordStore(_api).ReadAllAsync(Cancellation))["shop_data"].Hostname);
 
         var context = new DeployContext(_api, TimeProvider.System, new LineProgress(_ => { }));
@@ -89,7 +92,7 @@ public sealed class ReleasedRecordsTests : IAsyncLifetime
     [Fact]
     public async Task The_key_of_the_registry()
     {
-        var key = s_configs.Single(config => config.Name == BuiltInRegistry.KeyConfig).Data!;
+        var key = Configs.Single(config => config.Name == BuiltInRegistry.KeyConfig).Data!;
         Assert.Equal(StoreKey.Make().Length, key.Length);
         Assert.NotNull(await _api.ConfigRecords.FindAsync(BuiltInRegistry.KeyConfig, Cancellation));
     }
@@ -137,10 +140,41 @@ public sealed class ReleasedRecordsTests : IAsyncLifetime
         Assert.Equal(("blog", "https://127.0.0.1:1/blog.git", "main"), (followed.Name, settings.Url, settings.Branch));
     }
 
-    private static List<T> Specs<T>(string kind) => [.. s_fixture[kind]!.AsArray().Select(spec => spec.Deserialize(GoJson.TypeOf<T>())!)];
+    private List<T> Specs<T>(string kind) => [.. _fixture[kind]!.AsArray().Select(spec => spec.Deserialize(GoJson.TypeOf<T>())!)];
 
-    private static Types.SecretSpec Secret(string prefix) =>
-        s_secrets.First(secret => secret.Name.StartsWith(prefix, StringComparison.Ordinal));
+    private Types.SecretSpec Secret(string prefix) =>
+        Secrets.First(secret => secret.Name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static string TextOf(string secret) => Encoding.UTF8.GetString(Secret(secret).Data!);
+    private string TextOf(string secret) => Encoding.UTF8.GetString(Secret(secret).Data!);
+
+    public sealed class Release030() : ReleasedRecordsTests("0.3.0");
+
+    public sealed class Release040() : ReleasedRecordsTests("0.4.0")
+    {
+        [Fact]
+        public async Task The_generation_of_a_volume()
+        {
+            var record = (await new VolumeRecordStore(_api).ReadAllAsync(Cancellation))["shop_data"];
+            var stored = Configs.Single(config => config.Name == record.ConfigName).Labels!;
+            Assert.Equal(stored["io.skep.volume.generation"], $"{record.Generation}");
+            Assert.Equal(stored, record.ToLabels());
+        }
+
+        [Fact]
+        public void The_backup_order_of_a_deployer()
+        {
+            var order = Assert.Single(Configs.Select(config => BackupOrder.Parse(config.Labels)).OfType<BackupOrder>());
+            Assert.Equal(("shop", "shop_data"), (order.Project, Assert.Single(order.Volumes)));
+            Assert.NotEqual(BackupOrderState.Waiting, order.State);
+        }
+
+        [Fact]
+        public void A_grant_of_host_access()
+        {
+            var grant = HostGrant.Of(Assert.Single(Specs<Types.ServiceSpec>("Services")).TaskTemplate.ContainerSpec)!;
+            Assert.Equal(["pid"], grant.Namespaces!);
+            Assert.Equal(["c 188:* rw"], grant.DeviceRules!);
+            Assert.Equal(new DeviceMapping("/dev/net/tun", "/dev/radio", "rw"), Assert.Single(grant.Devices!));
+        }
+    }
 }
