@@ -56,10 +56,8 @@ public sealed class BalancingTests
     [InlineData("DELETE", 2, 1)]
     public async Task A_request_that_kills_its_task_is_retried_once_at_most(string method, int replicas, int attempts)
     {
-        await using var cluster = new Cluster(Service.With("plain") with { Tasks = [.. s_two.Append(s_starting).Take(replicas)] }, Service.With("ready2"));
+        await using var cluster = new Cluster(Service.With("plain") with { Tasks = [.. s_two.Append(s_starting).Take(replicas)] });
         await cluster.Edge.StartAsync();
-        // The edge's first request has left an idle connection, on which .NET would retry by itself.
-        await cluster.Edge.SendAsync(new() { Host = "ready2.test", Response = "200 OK\nConnection: close\n\n" });
 
         var outcome = await cluster.Edge.SendAsync(new() { Method = method, Reply = (_, _) => Task.FromResult(false) });
 

@@ -26,7 +26,33 @@ internal sealed class LoginServices(TaskAddresses tasks, TaskConnections connect
     /// <returns>False if the client has the service's answer; null if the service does not answer.</returns>
     public async Task<bool?> PassAsync(HttpContext http, AskedLogin login, string method, RequestTarget target)
     {
+        var deliveries = 0;
         foreach (var task in connections.SilentLast(await tasks.OfAsync(login.Service)))
+        {
+            try
+            {
+                using var answer = await AskAsync(http, login, task, method, target);
+                if (answer.IsSuccessStatusCode)
+                    TakeOver(answer, http, login);
+                else
+                    await PassOnAsync(answer, http.Response);
+                return answer.IsSuccessStatusCode;
+            }
+            catch (Exception e) when (e is HttpRequestException || (e is TaskCanceledException && !http.RequestAborted.IsCancellationRequested))
+            {
+                if (!UpstreamMetrics.IsConnectFailure(e) && ++deliveries == Attempt.MaxDeliveriesOfRead)
+                    break;
+            }
+        }
+        return null;
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private async Task<HttpResponseMessage> AskAsync(
+        HttpContext http, AskedLogin login, IPAddress task, string method, RequestTarget target)
+    {
+        for (var attempt = Attempt.First(); ; attempt = attempt.Next())
         {
             using var question = Question(http.Request, login, task);
             // The service decides by these, so not even a trusted proxy may choose them.
@@ -37,22 +63,14 @@ internal sealed class LoginServices(TaskAddresses tasks, TaskConnections connect
             Replace(question, ForwardedHeaders.For, ForwardedHeaders.ClientOf(http).ToString());
             try
             {
-                using var answer = await _client.SendAsync(question, http.RequestAborted);
-                if (answer.IsSuccessStatusCode)
-                    TakeOver(answer, http, login);
-                else
-                    await PassOnAsync(answer, http.Response);
-                return answer.IsSuccessStatusCode;
+                return await _client.SendAsync(question, http.RequestAborted);
             }
-            catch (Exception e) when (e is HttpRequestException || (e is TaskCanceledException && !http.RequestAborted.IsCancellationRequested))
+            catch (HttpRequestException) when (attempt.MayRepeat)
             {
-                // Another one may answer.
+                // The task has closed an idle connection.
             }
         }
-        return null;
     }
-
-    public void Dispose() => _client.Dispose();
 
     private static HttpRequestMessage Question(HttpRequest request, AskedLogin login, IPAddress task)
     {

@@ -41,6 +41,9 @@ internal sealed class TaskConnections(TimeProvider time)
             opened?.Invoke(stream.Socket);
             return stream;
         },
+        // With HTTP/2, .NET repeats only a request that the task has declared unprocessed.
+        PlaintextStreamFilter = (context, _) => ValueTask.FromResult(
+            context.NegotiatedHttpVersion.Major == 1 ? new SendOnceStream(context.PlaintextStream) : context.PlaintextStream),
     };
 
     /// <exception cref="SocketException">The task does not accept the connection.</exception>
@@ -62,7 +65,7 @@ internal sealed class TaskConnections(TimeProvider time)
             _silentSince[task.Address] = time.GetTimestamp();
             throw e as SocketException ?? new SocketException((int)SocketError.TimedOut);
         }
-        var stream = new TaskStream(socket, _open);
+        var stream = new TaskStream(socket, closed => _open.TryRemove(closed, out _));
         _open[stream] = task.Address;
         return stream;
     }
@@ -106,43 +109,6 @@ internal sealed class TaskConnections(TimeProvider time)
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, ProbeSeconds);
-        }
-    }
-
-    private sealed class TaskStream(Socket socket, ConcurrentDictionary<TaskStream, IPAddress> open) : NetworkStream(socket, ownsSocket: true)
-    {
-        private bool _hasAnswered;
-        private bool _isClosed;
-
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            _hasAnswered || buffer.IsEmpty ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
-
-        /// <summary>.NET reads the response only after the whole request is sent. A task that has closed may have answered first.</summary>
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            try
-            {
-                if (!_isClosed)
-                    await base.WriteAsync(buffer, cancellationToken);
-            }
-            catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.Shutdown or SocketError.ConnectionReset })
-            {
-                _isClosed = true;
-            }
-        }
-
-        protected override void Dispose(bool disposing)
-        {
-            open.TryRemove(this, out _);
-            base.Dispose(disposing);
-        }
-
-        /// <summary>.NET takes a plain end of the stream for an idle timeout, and would repeat the request three times.</summary>
-        private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellation)
-        {
-            var count = await base.ReadAsync(buffer, cancellation);
-            _hasAnswered = count > 0;
-            return _hasAnswered ? count : throw new IOException("the task closed the connection without a response");
         }
     }
 }

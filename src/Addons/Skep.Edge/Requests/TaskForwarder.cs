@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Skep.Edge.Probes;
 using Skep.Routes;
 using Yarp.ReverseProxy.Forwarder;
@@ -24,7 +23,9 @@ internal sealed class TaskForwarder(
 
     public async Task SendAsync(HttpContext http, Route route, RequestTarget target)
     {
-        var (began, isReported, isRetry) = (Stopwatch.GetTimestamp(), false, false);
+        var (began, isReported, deliveries) = (Stopwatch.GetTimestamp(), false, 0);
+        var body = RewindableBody.Install(http);
+        var maxDeliveries = body is null && http.Request.Method is "GET" or "HEAD" or "OPTIONS" ? Attempt.MaxDeliveriesOfRead : 1;
         var end = ForwardedRequest.IsUpgrade(http) || ForwardedRequest.IsExtendedConnect(http) ? closing : default;
         using var halfClose = end.CanBeCanceled ? HalfClose.For(http, connections) : null;
         do
@@ -32,8 +33,7 @@ internal sealed class TaskForwarder(
             foreach (var task in connections.SilentLast(TaskSession.Order(http, route, await tasks.OfAsync(route))))
             {
                 var address = string.Create(CultureInfo.InvariantCulture, $"{TaskRequests.SchemeOf(route)}://{task}:{route.Port}");
-                var error = await forwarder.SendAsync(
-                    http, address, halfClose?.Invoker ?? _invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route, target), end);
+                var error = await ForwardAsync(http, address, halfClose?.Invoker ?? _invoker, route, target, body, end);
                 if (error != ForwarderError.None || isReported || http.Response.StatusCode >= StatusCodes.Status300MultipleChoices)
                     http.Features.Set(new TaskFailure(task, error == ForwarderError.ResponseBodyDestination && http.Response.ContentLength is not null));
                 if (error == ForwarderError.None || http.RequestAborted.IsCancellationRequested)
@@ -45,29 +45,40 @@ internal sealed class TaskForwarder(
                 if (wasSent || !isReported)
                     errors.Add(route, task, cause);
                 isReported = true;
-                if (http.Response.HasStarted || (wasSent && (isRetry || !MayRetry(http, cause))))
+                if (wasSent && (++deliveries == maxDeliveries || cause != UpstreamMetrics.ConnectionClosed))
                     return;
-                isRetry |= wasSent;
+                if (http.Response.HasStarted || body?.TryRewind() == false)
+                    return;
                 http.Response.Clear();
                 if (Stopwatch.GetElapsedTime(began) > s_maxWait && !wasSent)
                     break;
             }
-            if (!isRetry)
+            if (deliveries == 0)
                 CountUnconnected(http, route);
         }
-        while (!isRetry && await WaitAsync(Stopwatch.GetElapsedTime(began), http.RequestAborted));
+        while (deliveries == 0 && await WaitAsync(Stopwatch.GetElapsedTime(began), http.RequestAborted));
         if (!isReported)
             errors.Add(route, null, ProbeFailure.NoTasks);
         await http.Response.SendAsync(
-            isRetry ? StatusCodes.Status502BadGateway : StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n");
+            deliveries > 0 ? StatusCodes.Status502BadGateway : StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n");
     }
 
     public void Dispose() => _invoker.Dispose();
 
-    /// <summary>A request that only reads may go to one other task, if its task ended before the response.</summary>
-    private static bool MayRetry(HttpContext http, string cause) =>
-        cause == UpstreamMetrics.ConnectionClosed && http.Request.Method is "GET" or "HEAD" or "OPTIONS"
-        && http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
+    /// <summary>Sends a request to one task, which receives it once at most.</summary>
+    private async ValueTask<ForwarderError> ForwardAsync(HttpContext http, string address, HttpMessageInvoker invoker,
+        Route route, RequestTarget target, RewindableBody? body, CancellationToken end)
+    {
+        for (var attempt = Attempt.First(); ; attempt = attempt.Next())
+        {
+            var error = await forwarder.SendAsync(
+                http, address, invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route, target), end);
+            if (error is not (ForwarderError.Request or ForwarderError.RequestBodyDestination)
+                || !attempt.MayRepeat || body?.TryRewind() == false)
+                return error;
+            http.Response.Clear();
+        }
+    }
 
     /// <summary>A request counts again for each second that it waits, because a deployment may end before it does.</summary>
     private void CountUnconnected(HttpContext http, Route route)
