@@ -13,7 +13,8 @@ internal static partial class MisreadVariables
             {
                 null => null,
                 _ when value.Contains('\ufffd', StringComparison.Ordinal) =>
-                    "has lost a character that was not in UTF-8. Save its env_file as UTF-8",
+                    "contains U+FFFD, which replaces characters that are not in UTF-8. "
+                    + "If you did not write it, save its env_file as UTF-8",
                 _ when VariableAfterReturn().IsMatch(value) =>
                     "includes the variables after it, whose lines end with CR alone. Save its env_file with LF or CRLF",
                 _ => null,

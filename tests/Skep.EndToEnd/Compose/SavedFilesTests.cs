@@ -88,7 +88,7 @@ public sealed class SavedFilesTests : IAsyncLifetime
 
     /// <summary>docker compose up runs these with wrong values, and says nothing.</summary>
     [Theory]
-    [InlineData("Latin-1", "services.web.environment.A: the value has lost a character that was not in UTF-8")]
+    [InlineData("Latin-1", "services.web.environment.A: the value contains U+FFFD, which replaces characters that are not in UTF-8")]
     [InlineData("CR", "services.web.environment.A: the value includes the variables after it, whose lines end with CR alone")]
     public async Task A_misread_env_file_is_noted_in_the_plan(string form, string note)
     {

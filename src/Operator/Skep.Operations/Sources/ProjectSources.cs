@@ -1,4 +1,5 @@
-using System.Text;
+using System.Buffers;
+using System.Text.Unicode;
 using Skep.Client;
 
 namespace Skep.Operations.Sources;
@@ -111,10 +112,13 @@ internal sealed class ProjectSources
         var bytes = File.ReadAllBytes(file);
         if (bytes is [0xff, 0xfe, ..] or [0xfe, 0xff, ..])
             return TextFile.Read(file);
-        var text = Encoding.UTF8.GetString(bytes is [0xef, 0xbb, 0xbf, ..] ? bytes.AsSpan(3) : bytes).ReplaceLineEndings("\n");
-        var broken = text.IndexOfAny(['\ufffd', '\0']);
-        return broken < 0 ? text : throw new CommandException(
-            $"{Path.GetFileName(file)}:{text.AsSpan(0, broken).Count('\n') + 1}: invalid UTF-8. Save the file as UTF-8");
+        var chars = new char[bytes.Length];
+        var status = Utf8.ToUtf16(
+            bytes is [0xef, 0xbb, 0xbf, ..] ? bytes.AsSpan(3) : bytes, chars, out _, out var length, replaceInvalidSequences: false);
+        // UTF-16 without a byte order mark has NUL characters.
+        var valid = new string(chars, 0, length).ReplaceLineEndings("\n").Split('\0', 2);
+        return status == OperationStatus.Done && valid is [var text] ? text : throw new CommandException(
+            $"{Path.GetFileName(file)}:{valid[0].AsSpan().Count('\n') + 1}: invalid UTF-8. Save the file as UTF-8");
     }
 
     private static List<string> UsualFilesIn(string folder)
