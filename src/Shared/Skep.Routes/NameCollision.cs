@@ -8,8 +8,15 @@ namespace Skep.Routes;
 public sealed record NetworkUse(
     string ServiceId, string Service, string? Project, string Network, IReadOnlyList<string> Aliases)
 {
+    /// <summary>Engines look a name up in a container's networks in the order of their names, and in internal ones last.</summary>
+    public static IComparer<NetworkUse> EngineOrder { get; } = Comparer<NetworkUse>.Create((first, second) =>
+        first.IsInternal == second.IsInternal ? string.CompareOrdinal(first.Network, second.Network) : first.IsInternal ? 1 : -1);
+
     /// <summary>The service's DNS search domains.</summary>
     public IReadOnlyList<string> Search { get; init; } = [];
+
+    /// <summary>Whether the network has no access to the outside.</summary>
+    public bool IsInternal { get; init; }
 
     /// <summary>Engines publish it on every network.</summary>
     public string Hostname { get; init; } = "";

@@ -100,6 +100,8 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         });
         if (request is Wire.RemoveConfigRequest remove)
             refusal ??= Manager.Store.Read(state => OwnData.InUse(state, remove));
+        if (request is Wire.CreateServiceRequest or Wire.UpdateServiceRequest)
+            refusal ??= Manager.Store.Read(state => ProxyNames.RefusalOf(state, request));
         try
         {
             return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), () => refusal is null ? CallAsync<TResponse>(request, context.Aborted) : throw refusal).ConfigureAwait(false);
