@@ -7,6 +7,8 @@ public sealed class RouteTable
 {
     public static readonly RouteTable Empty = new([]);
 
+    private static readonly RequestRule s_anyRequest = new("", RulePart.Of((in RequestHead _) => true));
+
     private static readonly Route s_ambiguous = new("", 0, RequestRule.Of("", ""))
     {
         IsHttp = true,
@@ -64,6 +66,20 @@ public sealed class RouteTable
         select KeyValuePair.Create(route, first.Service),
         ReferenceEqualityComparer.Instance);
 
+    /// <summary>The route that gets a request which all of these match.</summary>
+    /// <param name="routes">Among equals the first wins. A table has them in the order of their services' names.</param>
+    /// <param name="stopped">The services that are scaled to 0.</param>
+    public static Route? Choose(IEnumerable<Route> routes, bool isHttps, IReadOnlySet<string> stopped)
+    {
+        var all = routes.OrderByDescending(route => (route.Priority, route.IsGuarded)).ToList();
+        Route[] matching =
+        [
+            .. all.Select(route => StandbyOf(route, all, stopped) ?? route)
+                .Select(route => route with { Priority = route.Priority, Rule = s_anyRequest }),
+        ];
+        return Match(matching, new("", "/", "GET") { IsHttps = isHttps });
+    }
+
     /// <summary>The target is forwarded as it was sent, so a guard counts if any reading of it leads there.</summary>
     public Route? Find(in RequestHead head)
     {
@@ -89,19 +105,22 @@ public sealed class RouteTable
     /// While a service is scaled to 0, another one with the same rule answers, such as a maintenance page. A login or an
     /// allow list is never bypassed, and a broader route does not count.
     /// </summary>
-    private static Route? StandbyOf(Route route, List<Route> all, HashSet<string> stopped) =>
+    private static Route? StandbyOf(Route route, List<Route> all, IReadOnlySet<string> stopped) =>
         stopped.Contains(route.Service) && route is { Port: > 0, IsGuarded: false } && route.Pool?.All(stopped.Contains) != false
         && all.Find(other => !stopped.Contains(other.Service) && other.Port > 0
             && (other.Rule.Text, other.IsHttp, other.IsHttps) == (route.Rule.Text, route.IsHttp, route.IsHttps)) is { } standby
             ? standby with { Priority = route.Priority }
             : null;
 
-    private Route? Match(in RequestHead head) => head.IsHttps ? MatchHttps(head) : MatchHttp(head);
+    private Route? Match(in RequestHead head) => Match(_byHost.GetValueOrDefault(head.Host, _others), head);
 
-    private Route? MatchHttps(in RequestHead head)
+    private static Route? Match(Route[] routes, in RequestHead head) =>
+        head.IsHttps ? MatchHttps(routes, head) : MatchHttp(routes, head);
+
+    private static Route? MatchHttps(Route[] routes, in RequestHead head)
     {
         Route? implied = null;
-        foreach (var route in _byHost.GetValueOrDefault(head.Host, _others))
+        foreach (var route in routes)
         {
             if (!route.IsHttps || (implied is not null && route.HasImpliedProtocols) || !route.Rule.Matches(head))
                 continue;
@@ -113,10 +132,10 @@ public sealed class RouteTable
     }
 
     /// <returns>A route for HTTPS only means a redirect.</returns>
-    private Route? MatchHttp(in RequestHead head)
+    private static Route? MatchHttp(Route[] routes, in RequestHead head)
     {
         Route? secure = null;
-        foreach (var route in _byHost.GetValueOrDefault(head.Host, _others))
+        foreach (var route in routes)
         {
             if ((!route.IsHttp && secure is not null) || !route.Rule.Matches(head))
                 continue;

@@ -49,6 +49,9 @@ public static partial class RouteChecks
         }
         if (!isServed)
             yield break;
+        var isRefused = problems.Exists(problem => !deployed.Contains(problem.Text));
+        foreach (var finding in isRefused ? [] : RouteTakeovers.Of(plan, cluster, before, table))
+            yield return finding;
         var foreign = others.Select(spec => spec.Name).ToHashSet();
         var shared = new SharedRouteChecks(table, before, foreign);
         foreach (var step in plan.Services)
@@ -76,7 +79,7 @@ public static partial class RouteChecks
 
     private static IEnumerable<(string Service, string Text)> ProblemsOf(RouteTable table, List<ServiceSpec> own, List<ServiceSpec> others)
     {
-        var foreign = table.Routes.Where(route => !own.Exists(spec => spec.Name == route.Service))
+        var foreign = table.Routes.Where(route => route.Rule.Hosts.Count > 0 && !own.Exists(spec => spec.Name == route.Service))
             .SelectMany(KeysOf, (route, key) => (Key: key, route.Service))
             .ToLookup(use => use.Key, use => others.Find(spec => spec.Name == use.Service));
         foreach (var spec in own)
@@ -112,8 +115,8 @@ public static partial class RouteChecks
         return new([.. routed, .. RouteSecrets.AssumeEqual(Routed(others ?? []), routed)]);
     }
 
-    /// <summary>Each hostname with the rest of the rule, such as app.example.com PathPrefix(/api).</summary>
-    private static IEnumerable<string> KeysOf(Route route)
+    /// <summary>Each hostname with the rest of the rule, such as app.example.com PathPrefix(/api). A * stands for any.</summary>
+    internal static IEnumerable<string> KeysOf(Route route)
     {
         var matchers = Matcher().Matches(route.Rule.Text)
             .Where(match => match.Groups["name"].Value != "Host")
@@ -121,7 +124,7 @@ public static partial class RouteChecks
             .Where(text => text != "PathPrefix()")
             .Order(StringComparer.Ordinal)
             .ToList();
-        return route.Rule.Hosts.Select(host => string.Join(' ', [host.ToLowerInvariant(), .. matchers]));
+        return route.Rule.Hosts.DefaultIfEmpty("*").Select(host => string.Join(' ', [host.ToLowerInvariant(), .. matchers]));
     }
 
     private static IEnumerable<string> TraefikNamesOf(ServiceSpec spec) => (spec.Labels ?? []).Keys

@@ -7,20 +7,14 @@ namespace Skep.Planning.Checks;
 /// <param name="others">The names of the other projects' services.</param>
 internal sealed class SharedRouteChecks(RouteTable table, RouteTable before, IReadOnlySet<string> others)
 {
-    private readonly List<Route> _foreign = [.. table.Routes.Where(route => others.Contains(route.Service))];
+    private readonly bool _hasForeignRoutes = table.Routes.Any(route => others.Contains(route.Service));
 
     public IEnumerable<(string Text, bool IsRefusal)> Of(string service)
     {
         foreach (var route in table.Routes.Where(route => route.Service == service))
         {
-            var rule = route.Rule.Text;
-            if (route.Pool?.FirstOrDefault(others.Contains) is { } partner)
-                yield return ($"{partner} of another project has the same Traefik labels, so the two share the requests for {rule}", false);
-            else if (_foreign.Find(other => other.Rule.Text == rule && ((other.IsHttp && route.IsHttp) || (other.IsHttps && route.IsHttps))) is { } rival)
-                yield return ($"{rival.Service} of another project has {rule} too, so only one of the two gets its requests. "
-                    + "Change one of the rules", false);
-            if (route.Rule.Hosts.Count == 0 && _foreign.Count > 0)
-                yield return ($"the rule {rule} names no hostname, so it can take requests from other projects", false);
+            if (route.Rule.Hosts.Count == 0 && _hasForeignRoutes)
+                yield return ($"the rule {route.Rule.Text} names no hostname, so it can take requests from other projects", false);
             foreach (var login in LoginsOf(route).Where(login => others.Contains(login.Service) && NameOf(login) != login.Service))
             {
                 // After a rename, the old name finds a stranger, which may let everybody in.

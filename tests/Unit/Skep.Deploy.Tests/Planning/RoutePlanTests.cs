@@ -89,11 +89,13 @@ public sealed class RoutePlanTests : PlanFixture
         StartEdges();
         RunOther("prod_web", labels);
         Assert.Empty(Plan(Labelled("web", labels)).Refusals);
-        Assert.Contains(Plan(Labelled("web", labels)).Findings, note => note.Text.Contains("the two share", StringComparison.Ordinal));
+        Assert.Contains(Plan(Labelled("web", labels)).Findings,
+            note => note.Text == "prod_web (project prod) and web will share the requests for prod.test");
 
         var guarded = Labelled("web", [.. labels, ("traefik.http.routers.p.middlewares", "office"),
             ("traefik.http.middlewares.office.ipallowlist.sourcerange", "10.0.0.0/8")]);
-        Assert.Contains(Plan(guarded).Findings, note => note.Text.Contains("only one of the two", StringComparison.Ordinal));
+        Assert.Contains(Plan(guarded).Findings, note =>
+            note.Text.StartsWith("web will get the requests for prod.test instead of prod_web", StringComparison.Ordinal));
         var table = new RouteTable([RoutedService.Of("a", labels.ToDictionary())!, RoutedService.Of("b", guarded.Spec.Labels)!]);
         Assert.Equal("b", table.Find(new("prod.test", "/", "GET"))!.Service);
     }
@@ -158,9 +160,9 @@ public sealed class RoutePlanTests : PlanFixture
     {
         StartEdges();
         Deploy(Labelled("web", (RouteLabels.Ports, "a.test:80")));
-        Assert.True(
-            Plan(Labelled("site", (RouteLabels.Ports,
-                "a.test:80"))) is { Findings: [], Services: [{ TakesOverRoutes: true, RemovesFirst: [] }] });
+        var plan = Plan(Labelled("site", (RouteLabels.Ports, "a.test:80")));
+        Assert.True(plan is { Findings: [{ IsRefusal: false }], Services: [{ TakesOverRoutes: true, RemovesFirst: [] }] });
+        Assert.Equal("site will get the requests for a.test instead of web", plan.Findings[0].Text);
     }
 
     [Fact]
