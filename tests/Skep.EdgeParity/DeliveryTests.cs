@@ -129,7 +129,9 @@ public sealed class DeliveryTests : IAsyncDisposable
             var tasks = _tasks[index];
             await ConnectAsync(index, requests: 1);
             var idle = Assert.Single(tasks.Connections);
-            var status = crossesRequest ? await SendWhileClosingAsync(idle, index, request) : await CloseAndSendAsync(idle, index, request);
+            var status = crossesRequest
+                ? await SendWhileClosingAsync(idle, index, request)
+                : await CloseAndSendAsync(idle, index, request);
             expected.Add($"{name}: 200 after 1 deliveries of '{Outcome.Shorten(request.Body ?? "")}'");
             actual.Add($"{name}: {status} after {tasks.Deliveries.Count} deliveries of '{Outcome.Shorten(tasks.Bodies.Last())}'");
         }

@@ -59,8 +59,8 @@ internal sealed class TaskForwarder(
         while (deliveries == 0 && await WaitAsync(Stopwatch.GetElapsedTime(began), http.RequestAborted));
         if (!isReported)
             errors.Add(route, null, ProbeFailure.NoTasks);
-        await http.Response.SendAsync(
-            deliveries > 0 ? StatusCodes.Status502BadGateway : StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n");
+        var status = deliveries > 0 ? StatusCodes.Status502BadGateway : StatusCodes.Status503ServiceUnavailable;
+        await http.Response.SendAsync(status, "The service is unavailable.\n");
     }
 
     public void Dispose() => _invoker.Dispose();
