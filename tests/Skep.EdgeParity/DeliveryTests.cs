@@ -158,12 +158,14 @@ public sealed class DeliveryTests : IAsyncDisposable
         _tasks.ForEach(tasks => tasks.Dispose());
     }
 
-    /// <summary>Whether the kernel has bytes for a task that the task has not acknowledged.</summary>
-    private static bool IsSendingTo(IPEndPoint task)
+    /// <summary>Whether one end of a connection has sent bytes that the other has not acknowledged.</summary>
+    private static bool IsSending(IPEndPoint from, IPEndPoint to)
     {
-        var address = $"{BinaryPrimitives.ReadUInt32LittleEndian(task.Address.GetAddressBytes()):X8}:{task.Port:X4}";
+        static string Text(IPEndPoint end) =>
+            $"{BinaryPrimitives.ReadUInt32LittleEndian(end.Address.GetAddressBytes()):X8}:{end.Port:X4}";
+        var ends = (Text(from), Text(to));
         return File.ReadLines("/proc/net/tcp").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Any(fields => fields[2] == address && !fields[4].StartsWith("00000000:", StringComparison.Ordinal));
+            .Any(fields => (fields[1], fields[2]) == ends && !fields[4].StartsWith("00000000:", StringComparison.Ordinal));
     }
 
     /// <summary>Starts the services s0, s1, …, each with tasks of its own.</summary>
@@ -204,10 +206,12 @@ public sealed class DeliveryTests : IAsyncDisposable
     private async Task<int> SendWhileClosingAsync(Socket idle, int service, Case request)
     {
         const int MinimumTtl = 21;
-        var task = (IPEndPoint)idle.LocalEndPoint!;
+        var (task, proxy) = ((IPEndPoint)idle.LocalEndPoint!, (IPEndPoint)idle.RemoteEndPoint!);
+        // The FIN could get stuck behind a response whose acknowledgement is dropped.
+        await Eventually.TrueAsync(() => !IsSending(task, proxy));
         idle.SetRawSocketOption((int)SocketOptionLevel.IP, MinimumTtl, BitConverter.GetBytes(255));
         var sending = SendAsync(service, request);
-        await Eventually.TrueAsync(() => IsSendingTo(task));
+        await Eventually.TrueAsync(() => IsSending(proxy, task));
         idle.Shutdown(SocketShutdown.Both);
         return await sending;
     }

@@ -84,7 +84,6 @@ internal sealed class SendOnceStream(Stream plain) : Stream
         }
     }
 
-    /// <summary>A FIN acknowledges all that its sender has received. A reset proves nothing, and fails the read itself.</summary>
     private void End()
     {
         lock (_lock)
@@ -92,7 +91,7 @@ internal sealed class SendOnceStream(Stream plain) : Stream
             _hasEnded = true;
             if (!_awaitsResponse)
                 return;
-            _attempt!.WasTooLate = !_tcp.HasReceivedMoreThan(_writtenBefore);
+            _attempt!.WasTooLate = _tcp.WasClosedWithin(_writtenBefore);
             throw NoResponse();
         }
     }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 
 namespace Skep.Edge.Requests;
 
@@ -7,21 +8,37 @@ internal sealed class TaskStream(Socket socket, Action<TaskStream> disposed) : N
 {
     private const int TcpInfo = 11;
 
-    /// <summary>Of tcpi_bytes_acked in Linux's struct tcp_info.</summary>
-    private const int BytesAckedOffset = 120;
+    /// <summary>Of tcpi_bytes_acked and tcpi_bytes_received in Linux's struct tcp_info.</summary>
+    private const int AckedOffset = 120, ReceivedOffset = 128;
 
+    private long _read;
+    private bool _hasEnded;
     private bool _isClosed;
 
     /// <summary>In bytes.</summary>
     public long Written { get; private set; }
 
-    /// <summary>Whether the task's kernel has acknowledged more than this many bytes. True if that is not known.</summary>
-    public bool HasReceivedMoreThan(long count)
+    /// <summary>
+    /// For a connection that has ended: whether its task had provably received no more than this when it closed. A FIN or
+    /// TLS's closing alert acknowledges all that has arrived. A reset does not, and reads like a FIN once a write has met it.
+    /// </summary>
+    public bool WasClosedWithin(long bytes)
     {
-        Span<byte> info = stackalloc byte[BytesAckedOffset + sizeof(long)];
-        // The kernel counts the SYN as one byte.
-        return Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info) < info.Length
-            || BitConverter.ToInt64(info[BytesAckedOffset..]) - 1 > count;
+        Span<byte> info = stackalloc byte[ReceivedOffset + sizeof(long)];
+        if (Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info) < info.Length)
+            return false;
+        // The kernel counts the SYN that it has sent, and a FIN that it has received, as one byte each.
+        var isOrderly = !_hasEnded || BitConverter.ToInt64(info[ReceivedOffset..]) == _read + 1;
+        return isOrderly && BitConverter.ToInt64(info[AckedOffset..]) <= bytes + 1;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var count = await base.ReadAsync(buffer, cancellationToken);
+        _read += count;
+        _hasEnded |= count == 0 && !buffer.IsEmpty;
+        return count;
     }
 
     /// <summary>.NET reads the response only after the whole request is sent. A task that has closed may have answered first.</summary>
