@@ -54,9 +54,8 @@ public sealed class DeliveryTests : IAsyncDisposable
             await ConnectAsync(index, reusesConnections ? Replicas : 0);
             tasks.Fault = fault;
             var status = await SendAsync(index, request);
-            // The loss of an HTTP/2 connection cancels the body, which YARP may take for a timeout or the client's fault.
-            if (scheme == "h2c" && request.Body is not null && status is 400 or 504)
-                status = 502;
+            if (scheme == "h2c" && request.Body is not null)
+                status = AfterLostBody(status);
             expected.Add($"{name}: 502 after {allowed} deliveries to {allowed} tasks");
             actual.Add($"{name}: {status} after {tasks.Deliveries.Count} deliveries to {tasks.Deliveries.Distinct().Count()} tasks");
         }
@@ -74,7 +73,7 @@ public sealed class DeliveryTests : IAsyncDisposable
         _tasks[0].Fault = fault;
 
         var call = s_post with { Headers = ["Content-Type: application/grpc"], Body = "\0\0\0\0\0", IsChunked = true };
-        Assert.Equal((502, 1), (await SendAsync(0, call, Protocol.Http2Tls), _tasks[0].Deliveries.Count));
+        Assert.Equal((502, 1), (AfterLostBody(await SendAsync(0, call, Protocol.Http2Tls)), _tasks[0].Deliveries.Count));
     }
 
     [Theory]
@@ -157,6 +156,9 @@ public sealed class DeliveryTests : IAsyncDisposable
             await _cluster.DisposeAsync();
         _tasks.ForEach(tasks => tasks.Dispose());
     }
+
+    /// <summary>The loss of an HTTP/2 connection cancels the body, which YARP may blame on the client or on a timeout.</summary>
+    private static int AfterLostBody(int status) => status is 400 or 504 ? 502 : status;
 
     /// <summary>Whether one end of a connection has sent bytes that the other has not acknowledged.</summary>
     private static bool IsSending(IPEndPoint from, IPEndPoint to)
