@@ -82,10 +82,12 @@ public sealed class BuildTests(SecondCluster second) : SecondClusterTest(second)
         await Cluster.MakeAnew();
     }
 
-    [Fact]
-    public async Task A_changed_base_image_leads_to_a_new_build()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_changed_base_image_leads_to_a_new_build(bool hasBuildx)
     {
-        using var ann = new Workstation(Cluster);
+        using var ann = new Workstation(Cluster) { HasBuildx = hasBuildx };
         ann.Write("compose.yaml", $$"""
             {{Quick}}
             services:

@@ -19,8 +19,9 @@ public sealed record LocalImage(string Id, string Platform, DateTimeOffset Creat
 
     private static bool? WasInRegistry(JsonNode json)
     {
+        // A recorded pull proves nothing, because BuildKit records one for each local image that it builds on.
         if (json["Identity"] is { } identity)
-            return Items(identity["Pull"]).Any(pull => !IsExport($"{pull?["Repository"]}"));
+            return Items(identity["Pull"]).All(pull => IsExport($"{pull?["Repository"]}")) ? false : null;
         // The classic image store gets a digest from a registry. The containerd store lists each image's own ID as one.
         var digest = Items(json["RepoDigests"]).Select(name => $"{name}").FirstOrDefault(name => !IsExport(name.Split('@')[0]));
         return digest is null ? false
