@@ -148,7 +148,8 @@ public sealed class StoreServer : IAsyncDisposable
         }
         if (digest is null || _files.FindManifest(digest) is not { } manifest)
         {
-            await RefuseAsync(http.Response, StatusCodes.Status404NotFound, "MANIFEST_UNKNOWN", $"there is no image {name} {wanted}");
+            await RefuseAsync(http.Response, StatusCodes.Status404NotFound, "MANIFEST_UNKNOWN",
+                $"there is no image {name}{(ImageRecord.IsTag(wanted) ? ':' : '@')}{wanted}");
             return;
         }
         http.Response.Headers["Docker-Content-Digest"] = manifest.Digest;

@@ -11,6 +11,7 @@ public sealed record NodeObstacles(string Node, IReadOnlyList<NodeObstacle> Obst
 internal static class WaitingTasks
 {
     private const int MaxLines = 5;
+    private const int MaxNodesWithUsers = 3;
 
     /// <summary>Every task waits for a moment before it gets a node, and for some seconds when thousands are made at once.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -54,10 +55,11 @@ internal static class WaitingTasks
             RemedyFor(about, nodes), began);
     }
 
-    /// <param name="nodes">Those with the same obstacles. The first one stands for all.</param>
+    /// <param name="nodes">Those with the same obstacles.</param>
     private static string LineOf(List<NodeObstacles> nodes, string obstacles) => nodes is [var only]
         ? $"{only.Node} {obstacles}{UsersOn(only, ":")}"
-        : $"{ServiceProblems.Names(nodes.ConvertAll(node => node.Node))}: each {obstacles}{UsersOn(nodes[0], $". On {nodes[0].Node},")}";
+        : $"{ServiceProblems.Names(nodes.ConvertAll(node => node.Node))}: each {obstacles}"
+            + string.Concat(nodes.Take(MaxNodesWithUsers).Select(node => UsersOn(node, $". On {node.Node},")));
 
     private static string UsersOn(NodeObstacles? node, string separator) =>
         string.Join(", ", node?.Obstacles.Select(obstacle => obstacle.Users).Where(users => users.Length > 0) ?? []) is [_, ..] all

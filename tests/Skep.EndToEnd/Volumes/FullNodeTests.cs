@@ -9,7 +9,7 @@ namespace Skep.EndToEnd.Volumes;
 public sealed class FullNodeTests
 {
     [Fact]
-    public async Task A_backup_a_restore_a_failed_deployment_and_a_failed_move_leave_the_database_its_room()
+    public async Task A_backup_a_restore_failed_deployments_and_a_failed_move_leave_the_database_its_room()
     {
         Assert.SkipWhen(VolumeCluster.IsStock, "stock managers hold no room");
         await using var cluster = await VolumeCluster.StartAsync();
@@ -32,6 +32,10 @@ public sealed class FullNodeTests
         Assert.Equal(1, (await cluster.TrySkepAsync($"deploy --yes --timeout 15s -f {file}")).ExitCode);
         Assert.Equal("h4", (await cluster.ContainerAsync("shop_db")).Host);
 
+        await File.WriteAllTextAsync(file, Project(most * 3 / 2, name: "pg"));
+        Assert.Equal(1, (await cluster.TrySkepAsync($"deploy --yes --timeout 30s -f {file}")).ExitCode);
+        Assert.Equal("h4", (await cluster.ContainerAsync("shop_db")).Host);
+
         await cluster.RefusesAsync("shop_db is back on h4", "move shop_data h3 --yes");
         Assert.Equal("h4", (await cluster.ContainerAsync("shop_db")).Host);
         Assert.Equal("0/1", await cluster.DockerAsync("service ls --filter name=batch --format {{.Replicas}}"));
@@ -44,9 +48,9 @@ public sealed class FullNodeTests
     }
 
     /// <summary>It runs only on h4.</summary>
-    private static string Project(long memory) => $$$"""
+    private static string Project(long memory, string name = "db") => $$$"""
         services:
-          db:
+          {{{name}}}:
             image: box:1
             command: sh -c 'echo row >>/data/rows; [ $$NODE = h4 ] && exec sleep 1d'
             environment: { NODE: "{{.Node.Hostname}}" }

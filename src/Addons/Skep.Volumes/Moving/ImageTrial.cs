@@ -75,7 +75,8 @@ internal sealed class ImageTrial(VolumeContext context)
                         $"{node} cannot run {service}: {status.Err}")
                     { LacksImage = task.LacksImage() };
                 case TaskState.Pending when poller.HasTimedOut:
-                    throw new NodeRefusalException($"{service} cannot be scheduled on {node}: {status.Err}");
+                    throw new NodeRefusalException($"{service} cannot be scheduled on {node}: {status.Err}",
+                        $"Make room there, or choose another node. See: docker node ps {node}");
                 case TaskState.Pending when status.Err.Length > 0:
                     context.Show($"{service} waits to be scheduled on {node}");
                     break;

@@ -61,8 +61,11 @@ internal sealed class ServiceFailure(
         if (TaskErrors.LacksImage(error ?? "") && !NodeTrust.OptsIn(step.Spec.Constraints())
             && cluster.Images.GetValueOrDefault(ServiceSpecs.WithoutDigest(step.Spec.Image())) is { Digest: null } answer)
         {
-            why = $"{why.TrimEnd('.')}. Looking up the image in its registry failed: {answer.Error}. If it is private, "
-                + $"run 'docker login {View.ImageName.RegistryOf(step.Spec.Image())}' and deploy again";
+            var registry = View.ImageName.RegistryOf(step.Spec.Image());
+            why = registry == BuiltInRegistry.Address
+                ? $"the built-in registry cannot provide {step.Spec.Image()}: {answer.Error}. See: skep image ls"
+                : $"{why.TrimEnd('.')}. Looking up the image in its registry failed: {answer.Error}. If it is private, "
+                    + $"run 'docker login {registry}' and deploy again";
         }
         // One task that an engine failed to start must not hide why the others ended.
         if (hasCleanExits)

@@ -55,9 +55,9 @@ internal static class ServiceControl
     {
         if (request.ServiceId.Length == 0)
             throw Refusals.InvalidArgument();
-        if (!turn.State.Services.ContainsKey(request.ServiceId))
-            throw Refusals.NotFound("service", request.ServiceId);
+        var service = turn.State.Services.GetValueOrDefault(request.ServiceId) ?? throw Refusals.NotFound("service", request.ServiceId);
         turn.Emit(new Mutation { RemoveService = new RemoveObject { Id = request.ServiceId } });
+        RemovedServices.Hold(turn, service);
         return new Wire.RemoveServiceResponse();
     }
 

@@ -12,6 +12,10 @@ internal static class HeldRooms
 {
     public static bool HoldsRoom(this Service? service) => service?.Automation is { HeldRoom.Count: > 0 };
 
+    /// <summary>The services that hold room, also <see cref="RemovedServices"/>, in the order of their IDs.</summary>
+    public static IEnumerable<Service> Holders(ClusterState state) => state.Services.Values.Where(HoldsRoom)
+        .Concat(state.Configs.Values.SelectMany(config => config.RemovedServices)).OrderBy(service => service.Id, StringComparer.Ordinal);
+
     /// <summary>Adds the room of the present tasks to what the service holds already.</summary>
     /// <param name="service">A copy, which is about to be saved.</param>
     public static void HoldTasks(ClusterState state, Service service)
@@ -81,8 +85,7 @@ internal static class HeldRooms
     {
         if (!state.Namespaces.TryGetValue(service.Spec.Annotations.Namespace, out var space))
             return true;
-        var others = state.Services.Values
-            .Where(other => other.HoldsRoom() && other.Id != service.Id && FullName.IsIn(other.Spec.Annotations.Name, space.Id));
+        var others = Holders(state).Where(other => other.Id != service.Id && FullName.IsIn(other.Spec.Annotations.Name, space.Id));
         var held = Reservation.Sum(others.SelectMany(other => other.Automation.HeldRoom).Concat(rooms)
             .Select(room => Reservation.Of(room.Reserved)));
         return (space.Spec.NanoCpus == 0 || held.NanoCpus <= space.Spec.NanoCpus)

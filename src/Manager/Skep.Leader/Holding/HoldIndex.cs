@@ -13,7 +13,7 @@ internal sealed class HoldIndex(NodeLoads nodes, Action<string> onReleased)
     public void Rebuild(ClusterState state)
     {
         _holders.Clear();
-        foreach (var service in state.Services.Values.Where(HeldRooms.HoldsRoom).OrderBy(service => service.Id, StringComparer.Ordinal))
+        foreach (var service in HeldRooms.Holders(state))
             Add(state, service);
     }
 
@@ -25,6 +25,20 @@ internal sealed class HoldIndex(NodeLoads nodes, Action<string> onReleased)
         if (service is not null && service.HoldsRoom())
             Add(state, service);
         return old.HoldsRoom() || service.HoldsRoom();
+    }
+
+    /// <summary>For a lease with <see cref="RemovedServices"/>.</summary>
+    /// <returns>Whether a hold may have changed.</returns>
+    public bool Update(ClusterState state, Config? old, Config? lease)
+    {
+        var (before, after) = (old?.RemovedServices ?? [], lease?.RemovedServices ?? []);
+        if (before.Equals(after))
+            return false;
+        foreach (var service in before)
+            Remove(service);
+        foreach (var service in after)
+            Add(state, service);
+        return true;
     }
 
     /// <summary>Whether another service of the task's stack holds room.</summary>

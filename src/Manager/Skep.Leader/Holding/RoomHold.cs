@@ -18,22 +18,23 @@ internal sealed record RoomHold(Service Service, HeldRoom Room, Reservation Amou
 
     /// <summary>The holds of all services, by node.</summary>
     public static ILookup<string, RoomHold> ByNode(ClusterState state) =>
-        state.Services.Values.Where(HeldRooms.HoldsRoom).OrderBy(service => service.Id, StringComparer.Ordinal)
-            .SelectMany(Of).ToLookup(hold => hold.Room.NodeId);
+        HeldRooms.Holders(state).SelectMany(Of).ToLookup(hold => hold.Room.NodeId);
 
     public bool IsOpenTo(NodeDemand demand) =>
         demand.RoomHolder == Service.Id || (demand.LastResort is { } borrower && IsLentTo(borrower));
 
     /// <summary>
     /// Services that change together may need each other's room. One that is stopped itself gets it at once, or two that swap
-    /// their nodes would wait forever. Others of the same deployment get what a completed update has left, because the
-    /// deployment's rollback undoes both.
+    /// their nodes would wait forever. Others of the same deployment get what a completed update or a removal has left,
+    /// because the deployment's rollback undoes both.
     /// </summary>
     private bool IsLentTo(LastResort borrower)
     {
         var annotations = Service.Spec.Annotations;
         if (Service.IsStoppedForData() || borrower.Stack is null || borrower.Stack != annotations.Label(Docker.DockerLabels.Stack))
             return false;
+        if (Service.PendingDelete)
+            return borrower.IsBeingDeployed;
         var isSameDeployment = borrower.DeployedAt is { } time && time == annotations.Label(Docker.DockerLabels.Deployed);
         return borrower.IsStopped || (isSameDeployment && !RoomReleaseRule.IsUpdateOpen(Service));
     }

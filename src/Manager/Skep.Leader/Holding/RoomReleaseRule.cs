@@ -15,7 +15,7 @@ public sealed class RoomReleaseRule : IRule
 
     private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The services that only a command or their start keeps holding, with the time of the next check.</summary>
+    /// <summary>The services and leases that only a command or a start keeps holding, with the time of the next check.</summary>
     private readonly Dictionary<string, DateTimeOffset> _due = [];
     private readonly WorkSet<string> _changed = new();
     private DateTimeOffset _began;
@@ -31,12 +31,16 @@ public sealed class RoomReleaseRule : IRule
         _began = now;
         foreach (var service in state.Services.Values.Where(HeldRooms.HoldsRoom))
             _changed.Add(service.Id);
+        foreach (var lease in state.Configs.Values.Where(config => config.RemovedServices.Count > 0))
+            _changed.Add(lease.Id);
     }
 
     public void Note(Change change)
     {
         if (change is ServiceChange service && service.New.HoldsRoom())
             _changed.Add(service.Either.Id);
+        else if (change is ConfigChange { New: { RemovedServices.Count: > 0 } lease })
+            _changed.Add(lease.Id);
         else if (change is ConfigChange { New: null, Old.Spec.Annotations: var gone } && gone.Label(RecordLabels.Kind) == RecordLabels.Lease)
             Recheck(DateTimeOffset.MaxValue);
     }
@@ -46,23 +50,38 @@ public sealed class RoomReleaseRule : IRule
         Recheck(turn.Now);
         while (!turn.Exhausted && _changed.TryTake(out var id))
         {
-            if (!turn.State.Services.TryGetValue(id, out var service) || !service.HoldsRoom() || service.IsStoppedForData()
-                || IsUpdateOpen(service))
-                continue;
-            if (NextCheck(turn, service) is { } next)
-            {
-                _due[id] = next;
-                continue;
-            }
-            var edit = new ServiceEdit(turn, service);
-            edit.Notes.HeldRoom.Clear();
-            edit.Save();
+            if (turn.State.Services.TryGetValue(id, out var service))
+                Check(turn, service);
+            else if (turn.State.Configs.TryGetValue(id, out var lease) && lease.RemovedServices.Count > 0)
+                Check(turn, lease);
         }
     }
 
     /// <summary>A paused update waits for a rollback.</summary>
     internal static bool IsUpdateOpen(Service service) =>
         service.IsUpdating() || service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.Paused;
+
+    private void Check(Turn turn, Service service)
+    {
+        if (!service.HoldsRoom() || service.IsStoppedForData() || IsUpdateOpen(service))
+            return;
+        if (NextCheck(turn, service) is { } next)
+        {
+            _due[service.Id] = next;
+            return;
+        }
+        var edit = new ServiceEdit(turn, service);
+        edit.Notes.HeldRoom.Clear();
+        edit.Save();
+    }
+
+    private void Check(Turn turn, Config lease)
+    {
+        if (Since(lease.Meta) + LeaseTimeout is var ends && ends > turn.Now)
+            _due[lease.Id] = ends;
+        else
+            RemovedServices.Release(turn, lease);
+    }
 
     private void Recheck(DateTimeOffset dueBy)
     {
@@ -91,9 +110,8 @@ public sealed class RoomReleaseRule : IRule
 
     private static IEnumerable<string> LeasesOf(Service service)
     {
-        var annotations = service.Spec.Annotations;
-        if (annotations.Label(DockerLabels.Stack) is { } stack)
-            yield return FullName.Of(RecordLabels.LeaseOf(RecordLabels.ProjectLease, FullName.Short(stack)), annotations.Namespace);
+        if (RemovedServices.ProjectLeaseOf(service.Spec.Annotations) is { } lease)
+            yield return lease;
         foreach (var mount in service.Spec.Task.Container?.Mounts.Where(mount => mount.Type == Mount.Types.Type.Volume) ?? [])
             yield return RecordLabels.LeaseOf(RecordLabels.DataLease, mount.Source);
     }

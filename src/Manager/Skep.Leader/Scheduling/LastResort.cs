@@ -10,13 +10,14 @@ namespace Skep.Leader.Scheduling;
 /// </summary>
 /// <param name="DeployedAt">The same for all services that one deployment has written.</param>
 /// <param name="IsStopped">Whether its service holds room too, and that has not helped although its slot is empty.</param>
-internal sealed record LastResort(string? Stack, string? DeployedAt, bool IsStopped)
+internal sealed record LastResort(string? Stack, string? DeployedAt, bool IsStopped, bool IsBeingDeployed)
 {
     public static LastResort Of(ClusterState state, TaskRecord task)
     {
         var service = state.Services.GetValueOrDefault(task.ServiceId);
         var annotations = service?.Spec.Annotations;
         var isStopped = service.HoldsRoom() && !state.Tasks.InSlot(task.ServiceId, task.SlotKey).Any(NodeLoads.Holds);
-        return new(annotations.Label(DockerLabels.Stack), annotations.Label(DockerLabels.Deployed), isStopped);
+        var isBeingDeployed = RemovedServices.IsBeingDeployed(state, service);
+        return new(annotations.Label(DockerLabels.Stack), annotations.Label(DockerLabels.Deployed), isStopped, isBeingDeployed);
     }
 }

@@ -41,6 +41,7 @@ internal static class RoomUsers
         task.Slot == 0 ? task.Spec.ServiceAnnotations.Name : $"{task.Spec.ServiceAnnotations.Name}.{task.ShownSlot}";
 
     private static string ReasonOf(RoomHold hold) => hold.Service.IsStoppedForData() ? "while it is stopped for its data"
-        : RoomReleaseRule.IsUpdateOpen(hold.Service) ? "until its update has ended"
+        : hold.Service.IsUpdating() ? "until its update has ended"
+        : RoomReleaseRule.IsUpdateOpen(hold.Service) ? "until its paused update is rolled back or repeated"
         : "until the command that has changed it has ended";
 }

@@ -156,6 +156,7 @@ public sealed partial class SchedulingRule : IIndexingRule
             case ConfigChange config when VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New):
                 _recordsChanged = _placesChanged = true;
                 break;
+            case ConfigChange config when _holds.Update(_state, config.Old, config.New): _loads++; break;
         }
     }
 

@@ -59,9 +59,9 @@ internal static class OrderedBackups
         };
         if (volumes.Except(scheduled).FirstOrDefault() is { } unknown)
             throw new CommandException(
-                $"none of your services with x-backup has a volume {unknown}. Add x-backup: daily, and deploy");
+                $"none of your services with a backup schedule has a volume {unknown}. Add x-backup: daily, and deploy");
         return volumes.Count > 0
             ? volumes
-            : throw new CommandException("no volume has x-backup. Add x-backup: daily, and deploy");
+            : throw new CommandException("no volume has a backup schedule. Add x-backup: daily, and deploy");
     }
 }

@@ -184,6 +184,49 @@ public sealed class HeldRoomTests
         Assert.Equal((1, 0), (Running(db), Running(stranger)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_renamed_database_passes_its_room_to_its_successor_and_gets_it_back(bool changesLeader)
+    {
+        var inShop = (Action<Wire.ServiceSpec>)HasVolume + (spec => Deploy(spec, "1"));
+        var db = _cluster.Start("shop_db", 1, cpus: 3, change: inShop);
+        var unchanged = _cluster.Start("shop_web", 1, cpus: 3, change: spec => Deploy(spec, "1"));
+        var stranger = _cluster.Start("blog", 1, cpus: 3);
+        Loop.Advance(TimeSpan.FromSeconds(1));
+        var lease = TakeLease("shop.project.lease");
+        Remove(db);
+        if (changesLeader)
+            Loop.ChangeLeader();
+        Loop.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal((0, 0), (Running(unchanged), Running(stranger)));
+        Assert.Contains("shop_db holds 3 CPUs", Why(stranger), StringComparison.Ordinal);
+        var pg = _cluster.Start("shop_pg", 1, cpus: 3, change: inShop);
+        Assert.Equal(1, Running(pg));
+        Remove(pg);
+        db = _cluster.Start("shop_db", 1, cpus: 3, change: inShop);
+        Release(lease);
+        Assert.Equal((1, 0, 0), (Running(db), Running(unchanged), Running(stranger)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_room_of_a_removed_database_is_free_when_its_command_has_ended(bool isKilled)
+    {
+        var db = _cluster.Start("shop_db", 1, cpus: 3, change: (Action<Wire.ServiceSpec>)HasVolume + (spec => Deploy(spec, "1")));
+        var stranger = _cluster.Start("blog", 1, cpus: 3);
+        var lease = TakeLease("shop.project.lease");
+        Remove(db);
+        Loop.Advance(TimeSpan.FromSeconds(40));
+        Assert.Equal(0, Running(stranger));
+        if (isKilled)
+            Loop.Advance(TimeSpan.FromSeconds(30));
+        else
+            Release(lease);
+        Assert.Equal(1, Running(stranger));
+    }
+
     [Fact]
     public void Two_services_of_a_stack_can_swap_their_nodes()
     {
@@ -307,6 +350,12 @@ public sealed class HeldRoomTests
         var spec = new Wire.ConfigSpec { Annotations = new() { Name = name, Labels = { labels } } };
         Loop.Emit(new Mutation { PutConfig = new() { Config = new() { Id = name, Spec = spec } } });
         return name;
+    }
+
+    private void Remove(string service)
+    {
+        Loop.RemoveService(service);
+        Loop.Settle();
     }
 
     private void Release(string lease)
