@@ -37,9 +37,10 @@ internal sealed class RaftLog
     public IEnumerable<LogEntry> CommittedEntries => _entries.TakeWhile(entry => entry.Index <= Committed);
 
     /// <summary>Reads the entries that follow a snapshot.</summary>
-    /// <param name="snapshot">The index of the snapshot; 0 to read from the first entry on.</param>
-    public static RaftLog Read(string directory, ulong snapshot)
+    /// <param name="start">The snapshot's; empty to read from the first entry on.</param>
+    public static RaftLog Read(string directory, SnapshotMetadata start, RecordKeys keys)
     {
+        var snapshot = start.Index;
         var log = new RaftLog(snapshot);
         // SEQUENCE-INDEX.wal
         var files = NumberedFile.In(directory, ".wal");
@@ -54,7 +55,30 @@ internal sealed class RaftLog
             else
                 log.ReadFile(files[i].Path);
         }
+        log.CommitAlone([.. start.ConfState?.Voters ?? []], keys);
         return log;
+    }
+
+    /// <summary>
+    /// A lone manager is its own majority, so all that is on its disk is committed. Docker 29 records that only with the next entry.
+    /// </summary>
+    private void CommitAlone(HashSet<ulong> voters, RecordKeys keys)
+    {
+        foreach (var entry in _entries)
+        {
+            if (entry.Index > Committed && (Owner is null || !voters.SetEquals([Owner.RaftId])))
+                return;
+            Committed = Math.Max(Committed, entry.Index);
+            if (entry.Type != LogEntry.Types.Kind.ConfChange)
+                continue;
+            if (keys.TryOpen(entry.Data.Span) is not { } content)
+                return;
+            var change = ConfChange.Parser.ParseFrom(content);
+            if (change.Type == ConfChange.Types.Kind.AddNode)
+                voters.Add(change.NodeId);
+            else if (change.Type == ConfChange.Types.Kind.RemoveNode)
+                voters.Remove(change.NodeId);
+        }
     }
 
     private void End(string flaw)

@@ -7,7 +7,7 @@ internal static class RaftSnapshotFile
 {
     /// <summary>Reads a snapshot and decrypts it.</summary>
     /// <exception cref="InvalidDataException">The snapshot is damaged, or of a newer format.</exception>
-    public static (ulong Index, Snapshot Content) Read(string path, RecordKeys keys)
+    public static (SnapshotMetadata Metadata, Snapshot Content) Read(string path, RecordKeys keys)
     {
         try
         {
@@ -20,7 +20,7 @@ internal static class RaftSnapshotFile
             if (content.Version != 0)
                 throw new InvalidDataException($"the snapshot {path} is of format {content.Version}, "
                     + "which this version of skep does not know: upgrade skep");
-            return (snapshot.Metadata?.Index ?? 0, content);
+            return (snapshot.Metadata ?? new(), content);
         }
         catch (InvalidProtocolBufferException)
         {

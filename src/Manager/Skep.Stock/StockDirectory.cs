@@ -45,9 +45,9 @@ public sealed class StockDirectory
         List<string> flaws = [];
         var store = new StockStore();
         var snapshot = LoadSnapshot(Path.Combine(raft, StockFiles.Snapshots), keys, store, flaws);
-        var log = RaftLog.Read(Path.Combine(raft, StockFiles.Log), snapshot);
+        var log = RaftLog.Read(Path.Combine(raft, StockFiles.Log), snapshot, keys);
         flaws.AddRange(log.Flaws);
-        var last = Apply(log, keys, snapshot, store, flaws);
+        var last = Apply(log, keys, snapshot.Index, store, flaws);
         var isWhole = flaws.Count == 0 && log.Committed == last;
         if (LossOf(log, last) is { } loss)
             flaws.Add(loss);
@@ -56,23 +56,23 @@ public sealed class StockDirectory
         return new StockCluster(store, last, AddressOf(log.Owner, store), flaws) { IsWhole = isWhole };
     }
 
-    /// <summary>Loads the newest snapshot that can be read, and returns its index; 0 if there is none. Then the log may still be complete.</summary>
-    private static ulong LoadSnapshot(string folder, RecordKeys keys, StockStore store, List<string> flaws)
+    /// <summary>Loads the newest snapshot that can be read, and returns its metadata. Without one, the log may still be complete.</summary>
+    private static Etcd.SnapshotMetadata LoadSnapshot(string folder, RecordKeys keys, StockStore store, List<string> flaws)
     {
         foreach (var file in Enumerable.Reverse(NumberedFile.In(folder, ".snap")))
         {
             try
             {
-                var (index, content) = RaftSnapshotFile.Read(file.Path, keys);
+                var (metadata, content) = RaftSnapshotFile.Read(file.Path, keys);
                 store.Load(content.Store ?? new());
-                return index;
+                return metadata;
             }
             catch (InvalidDataException e)
             {
                 flaws.Add(e.Message);
             }
         }
-        return 0;
+        return new();
     }
 
     /// <summary>Applies the committed entries, and returns the index of the last one.</summary>

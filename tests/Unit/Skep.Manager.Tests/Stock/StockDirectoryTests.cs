@@ -31,6 +31,22 @@ public sealed class StockDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void The_last_change_of_a_lone_Docker_29_manager_is_read_although_its_commit_is_not_recorded()
+    {
+        var cluster = new StockDirectory(Path.Combine(Directories, "lone")).Read(default);
+        Assert.Empty(cluster.Flaws);
+        Assert.Equal(2, cluster.Configs);
+    }
+
+    [Fact]
+    public void With_a_second_manager_a_change_without_a_recorded_commit_is_left_out()
+    {
+        var cluster = new StockDirectory(Path.Combine(Directories, "pair")).Read(default);
+        Assert.Contains("does not know whether a majority had them", Assert.Single(cluster.Flaws), StringComparison.Ordinal);
+        Assert.Equal(0, cluster.Configs);
+    }
+
+    [Fact]
     public void A_locked_directory_opens_with_its_unlock_key_only()
     {
         var directory = new StockDirectory(Locked);
