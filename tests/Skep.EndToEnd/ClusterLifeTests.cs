@@ -98,8 +98,11 @@ public sealed class ClusterLifeTests : IAsyncLifetime
         await File.WriteAllLinesAsync(_machines.File, file.Where(line => !line.Contains(Host("m4"))), TestContext.Current.CancellationToken);
         await StepAsync("lose", "skep apply --yes; test $(docker node ls -q | wc -l) = 3");
 
-        await AddEngineSourceAsync();
-        await StepAsync("upgrade", "skep upgrade engines --to 26.1; test $(docker node ls | grep -c 'Ready *Active.* 26.1') = 3");
+        if (Machines.RunPackagedEngines)
+        {
+            await AddEngineSourceAsync();
+            await StepAsync("upgrade", "skep upgrade engines --to 26.1; test $(docker node ls | grep -c 'Ready *Active.* 26.1') = 3");
+        }
         await StepAsync("return", $"skep cluster return-to-stock --all {Host("m1")}; ssh {Host("m1")} apt-get -qq remove skepd");
     }
 

@@ -16,8 +16,7 @@ public sealed class HostChangesTests
         (await machines.Skep($"up --accept-new-hosts root@{machines.Address("m[1:4]")}")).OrFail();
 
         await AccessIsGivenAndTaken(machines);
-        // The programs of a folder stay in place of any package's.
-        if (!Path.IsPathRooted(Hosts.DefaultEngine))
+        if (Machines.RunPackagedEngines)
             await EnginesAreUpgraded(machines);
         await ManagersAreSwitchedOffForTheirUpgrade(machines);
     }

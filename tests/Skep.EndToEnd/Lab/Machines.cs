@@ -33,6 +33,9 @@ public sealed class Machines : IAsyncDisposable
     /// <summary>A machine's skepd, for clients on this side.</summary>
     public string SkepSocket(string machine) => $"unix://{Root(machine)}/run/skep.sock";
 
+    /// <summary>False if SKEP_ENGINE names a folder, whose programs no upgrade replaces.</summary>
+    public static bool RunPackagedEngines => !Path.IsPathRooted(Hosts.DefaultEngine);
+
     public static void SkipUnlessPossible()
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
