@@ -64,7 +64,7 @@ public sealed class HostsTests
         upgrade.OrFail();
         Console.WriteLine($"    measured: three managers upgraded live: {reader.Reads} reads, {reader.Failed} failed; {writes} writes, the longest {longest:0.00} s");
         Assert.Equal(0, reader.Failed);
-        // On a quiet machine it is under 1 s (docs/internals/measurements.md); the limit is for machines that do other things too.
+        // On a quiet machine it is under 1 s (docs/reference/performance.md); the limit is for machines that do other things too.
         SpeedLimit.Record("longest write during the upgrade", longest, limit: 4);
         foreach (var machine in new[] { "m1", "m2", "m3" })
             Assert.Contains("9.9.9", (await machines.Lab("exec", machine, "skepd", "--version")).Out, StringComparison.Ordinal);

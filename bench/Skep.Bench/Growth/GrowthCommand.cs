@@ -11,7 +11,7 @@ internal static class GrowthCommand
         var quick = new Option<bool>("--quick") { Description = "a small grid, in artifacts/growth-quick: three minutes, to see that all of it works" };
         var again = new Option<bool>("--again") { Description = "measure cases that have their file, too" };
         var noRun = new Option<bool>("--no-run") { Description = "measure nothing: list the cases, and show what there is" };
-        var docs = new Option<bool>("--docs") { Description = "update docs/internals/measurements.md and its plots" };
+        var docs = new Option<bool>("--docs") { Description = "update docs/reference/performance.md and its plots" };
         var command = new Command("growth", """
             Growth: what a task and a node cost at 1k to 1M tasks and 100 to 10,000 nodes (the parts alone: to 100,000).
             Each case has a file in artifacts/growth/; a case that has it is not measured again. Needs root for the lab, and a machine with nothing else to do.

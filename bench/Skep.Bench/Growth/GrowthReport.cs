@@ -6,7 +6,7 @@ namespace Skep.Bench.Growth;
 /// <summary>The figures as tables (Markdown) and plots (SVG).</summary>
 internal sealed class GrowthReport(Grid grid, Results results)
 {
-    private const string Document = "docs/internals/measurements.md";
+    private const string Document = "docs/reference/performance.md";
     private const string Images = "docs/images";
     private const string Begin = "<!-- growth: what follows is written by bench/growth --docs -->";
     private const string End = "<!-- growth: end -->";
