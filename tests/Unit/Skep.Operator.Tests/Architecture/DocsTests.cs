@@ -96,11 +96,15 @@ public sealed partial class DocsTests
     }
 
     [Fact]
-    public void The_readme_links_to_every_page_of_the_manual()
+    public void The_readme_links_to_the_index_of_the_manual() =>
+        Assert.Contains("](docs/README.md)", Read("README.md"), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_index_links_to_every_page_of_the_manual()
     {
-        var linked = Link().Matches(Read("README.md")).Select(link => link.Groups["target"].Value).ToHashSet();
+        var linked = Link().Matches(Read("docs/README.md")).Select(link => "docs/" + link.Groups["target"].Value).ToHashSet();
         var unlinked = AllPages()
-            .Where(page => page.StartsWith("docs/", StringComparison.Ordinal))
+            .Where(page => page.StartsWith("docs/", StringComparison.Ordinal) && page != "docs/README.md")
             .Where(page => !linked.Contains(page) && !linked.Contains(Path.GetDirectoryName(page)!));
         Assert.Empty(unlinked);
     }
