@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Skep.UnitTests.Architecture;
 
-/// <summary>Which part may refer to which: ARCHITECTURE.md, "The parts". No part names one above it.</summary>
+/// <summary>Which part may refer to which: ARCHITECTURE.md, "The source tree". No part names one above it.</summary>
 public sealed class ReferencesTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
