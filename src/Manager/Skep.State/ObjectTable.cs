@@ -34,7 +34,11 @@ public class ObjectTable<T>(
             return false;
         var old = now is null ? Get(id) : this.GetValueOrDefault(id);
         if (now is Wire.IVersioned versioned)
+        {
             versioned.Meta = state.NextMeta(old as Wire.IVersioned, versioned, mutation.Saved);
+            if (mutation.KeepsUpdatedAt && old is Wire.IVersioned former)
+                versioned.Meta.UpdatedAt = former.Meta.UpdatedAt;
+        }
         var change = Complete(changeOf(old, now));
         Put(change);
         changes.Add(change);

@@ -70,9 +70,10 @@ public sealed class RoomReleaseRule : IRule
             _due[service.Id] = next;
             return;
         }
-        var edit = new ServiceEdit(turn, service);
-        edit.Notes.HeldRoom.Clear();
-        edit.Save();
+        service = service.Clone();
+        service.Automation.HeldRoom.Clear();
+        // A service that is updated after its release has ended would count as changed by hand.
+        turn.Emit(new Mutation { PutService = new() { Service = service }, KeepsUpdatedAt = true });
     }
 
     private void Check(Turn turn, Config lease)

@@ -228,6 +228,20 @@ public sealed class HeldRoomTests
     }
 
     [Fact]
+    public void Freeing_the_room_after_a_deployment_is_no_update_of_the_service()
+    {
+        var db = _cluster.Start("shop_db", 1, cpus: 3, change: spec => Deploy(spec, "1"));
+        var lease = TakeLease("shop.project.lease");
+        Reserve(db, 1, spec => Deploy(spec, "2"));
+        Loop.Advance(TimeSpan.FromSeconds(40));
+        var held = Loop.State.Services[db];
+        Release(lease);
+        var freed = Loop.State.Services[db];
+        Assert.Equal((1, 0), (held.Automation.HeldRoom.Count, freed.Automation.HeldRoom.Count));
+        Assert.Equal(held.Meta.UpdatedAt, freed.Meta.UpdatedAt);
+    }
+
+    [Fact]
     public void Two_services_of_a_stack_can_swap_their_nodes()
     {
         _cluster.AddNodes("b");
