@@ -23,7 +23,8 @@ internal sealed class StoppedServicesKeepRoom(FaultCount counts) : IStateInvaria
     {
         foreach (var change in changes)
         {
-            if (change is TaskChange { Old: { IsWanted: true } old, New.IsWanted: false } && IsPlaced(old) && IsStoppedBySkep(state, old))
+            if (change is TaskChange { Old: { IsWanted: true } old, New.IsWanted: false } && IsPlaced(old) && IsStoppedBySkep(state, old)
+                && !HasLostNode(state, changes, old))
                 _stopped.TryAdd(old.ServiceId, old);
         }
         foreach (var (serviceId, task) in _stopped)
@@ -46,6 +47,13 @@ internal sealed class StoppedServicesKeepRoom(FaultCount counts) : IStateInvaria
     private static bool IsStoppedBySkep(ClusterState state, TaskRecord task) =>
         state.Services.GetValueOrDefault(task.ServiceId) is { Spec.Annotations.Name: PauseClient.Store or PauseClient.Cache } service
         && (PauseClient.IsPaused(service.Spec) || !task.Spec.Spec.Equals(service.Spec.Task));
+
+    /// <summary>A drain or a failure of the node may stop the task in the batch that requests an update.</summary>
+    private static bool HasLostNode(ClusterState state, IReadOnlyList<Change> changes, TaskRecord task) =>
+        changes.OfType<NodeChange>().Select(change => change.New).Append(state.Nodes.GetValueOrDefault(task.NodeId))
+            .Where(node => node?.Id == task.NodeId)
+            .Any(node => node is { Spec.Availability: Wire.NodeSpec.Types.Availability.Drain }
+                or { Status.State: Wire.NodeStatus.Types.State.Down });
 
     private static bool WouldBeEvicted(ClusterState state, Wire.Service service) =>
         service.Spec.Annotations.Name == PauseClient.Cache && state.ServiceByName(PauseClient.Urgent) is { } urgent
