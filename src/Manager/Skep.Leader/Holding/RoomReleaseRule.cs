@@ -41,7 +41,8 @@ public sealed class RoomReleaseRule : IRule
             _changed.Add(service.Either.Id);
         else if (change is ConfigChange { New: { RemovedServices.Count: > 0 } lease })
             _changed.Add(lease.Id);
-        else if (change is ConfigChange { New: null, Old.Spec.Annotations: var gone } && gone.Label(RecordLabels.Kind) == RecordLabels.Lease)
+        else if (change is ConfigChange { New: null, Old.Spec.Annotations: var gone }
+            && gone.Label(RecordLabels.Kind) == RecordLabels.Lease)
             Recheck(DateTimeOffset.MaxValue);
     }
 

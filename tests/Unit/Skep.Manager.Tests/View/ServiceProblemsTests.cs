@@ -185,7 +185,9 @@ public sealed class ServiceProblemsTests
     [InlineData("starting container failed: failed to create task for container: OCI runtime create failed: runc create failed: unable to start container process: exec: \"serve\": executable file not found in $PATH: unknown", "the command serve was not found in its image", "`docker service rollback web`")]
     [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec /app: exec format error: unknown", "its image does not support the architecture of w1", "`docker service rollback web`")]
     [InlineData("starting container failed: unable to find user www-data: no matching entries in passwd file", "its image has no user www-data", "`docker service update --user root web` runs it as root")]
-    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full", "on w1, `docker image prune --force` removes dangling images, and `du -hxd2 /var/lib/docker /var/lib/containerd /var/log` shows what else takes space")]
+    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full",
+        "on w1, `docker image prune --force` removes dangling images, "
+        + "and `du -hxd2 /var/lib/docker /var/lib/containerd /var/log` shows what else takes space")]
     [InlineData("starting container failed: OCI runtime create failed: something new in 4dcafdc4d04fe08a8c8d1f8b2e1ddb83: unknown", "something new in …", "`docker service rollback web`")]
     [InlineData("No such container: web.1.pfrb0ec6ugak39onu2r73kvki", "its container was removed from w1",
         "look for a job on w1 that removes containers, such as docker system prune")]
