@@ -112,8 +112,8 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         StoreSpec spec, Types.Service? present, string? pin, IReadOnlyList<string> holders, StoreKey key, CancellationToken cancellation)
     {
         if (pin is not null)
-            await DrainedNodes.NeedAsync(api, $"node.id=={pin}", "the built-in registry", log, cancellation);
-        var first = pin is not null ? spec.ToSpec(1, [$"node.id=={pin}"], mayStartEmpty: true)
+            await DrainedNodes.NeedAsync(api, NodeConstraint.Pin(pin), "the built-in registry", log, cancellation);
+        var first = pin is not null ? spec.ToSpec(1, [NodeConstraint.Pin(pin)], mayStartEmpty: true)
             : holders.Count > 0 ? await OnNodesAsync(spec, holders, mayStartEmpty: true, cancellation)
             : spec.ToSpec(mayStartEmpty: true);
         log($"starting the built-in registry ({StoreService.FullName}){(first.Mode.Global is null ? "" : " on every node")}"
@@ -129,7 +129,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         StoreSpec spec, IReadOnlyList<string> nodeIds, bool mayStartEmpty, CancellationToken cancellation)
     {
         var others = (await api.Nodes.ListAsync(cancellation)).Select(node => node.ID).Except(nodeIds);
-        return spec.ToSpec((ulong)nodeIds.Count, [.. others.Select(id => $"node.id!={id}")], mayStartEmpty);
+        return spec.ToSpec((ulong)nodeIds.Count, [.. others.Select(NodeConstraint.Exclude)], mayStartEmpty);
     }
 
     private AddonStack StackOf(Types.ServiceSpec spec)

@@ -74,7 +74,7 @@ public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList
     private static IEnumerable<string> NodesOf(
         Types.Service service, IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, VolumeRecord? record) =>
         tasks.Where(task => task.DesiredState == TaskState.Running).Select(task => task.NodeID).Distinct().DefaultIfEmpty(record?.NodeId
-            ?? (VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } tie
+            ?? (NodeConstraint.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } tie
                 ? nodes.FirstOrDefault(
                     node => node.Description.Hostname.Equals(tie, StringComparison.OrdinalIgnoreCase))?.ID ?? tie
                 : tasks.MaxBy(task => task.CreatedAt)?.NodeID ?? ""));

@@ -116,7 +116,7 @@ internal static class ServiceTranslation
         var sources = string.Join(", ", mounts.SharedWrites);
         if (spec.UpdateConfig!.Order == "start-first")
             context.Warn("deploy.update_config", $"with start-first, the old and the new task write to {sources} at the same time");
-        context.Note("volumes", mounts.Data.Count > 0 || Docker.VolumeLabels.NodeIn(spec.TaskTemplate.Placement?.Constraints) is not null
+        context.Note("volumes", mounts.Data.Count > 0 || Docker.NodeConstraint.NodeIn(spec.TaskTemplate.Placement?.Constraints) is not null
             ? $"if its node is lost, {context.Key} waits for that node, although other nodes can mount {sources}"
             : $"if its node is lost, {context.Key} starts on another node. A node that is only cut off keeps its task, and then "
                 + $"two tasks write to {sources}. To wait for the node instead, add the constraint node.hostname==NODE");

@@ -170,7 +170,7 @@ public static class Planner
     {
         var usable = cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
-            .Where(node => node.Spec.Role != "manager" || SpareManagers.IsSpare(node));
+            .Where(node => !node.Spec.IsManager() || SpareManagers.IsSpare(node));
         var placements = steps.Where(step => step.IsChange || step.IsUnfinished).Select(step => step.Spec.Constraints());
         var needed = NodeTraits.NeededManagers(
             usable.Select(NodeTraits.Of), placements.Append(startsEdges ? [Constraint.OnManager] : []));

@@ -18,10 +18,10 @@ internal static class ServiceSteps
             ? []
             : [.. KeepLabels(spec, present, cluster.Releases), .. EdgeNetworks.Keep(spec, present.Spec, cluster), .. KeepReplicas(spec, present)];
         // A hostname would also match a reinstalled host. Release 0.2.0 added no pin to one, and that alone is no change.
-        var isPinnedByFile = VolumeLabels.NodeIn(spec.Constraints()) is { } named
+        var isPinnedByFile = NodeConstraint.NodeIn(spec.Constraints()) is { } named
             && (named == node?.Id || !Compare(wanted, ServiceSpecs.Copy(spec), present, cluster).IsChange);
         if (node is { } home && !isPinnedByFile)
-            ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(ServiceSpecs.PinPrefix + home.Id);
+            ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(NodeConstraint.Pin(home.Id));
         var step = KeepCompleted(Compare(wanted, spec, present, cluster), spec, cluster, options) with { Node = node, Kept = kept };
         var isServer = options.Restores is { } target
             ? target.RunningJobs.Contains(wanted.Name)

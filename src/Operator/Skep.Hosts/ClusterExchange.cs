@@ -202,7 +202,7 @@ public sealed class ClusterExchange(
         {
             await managers.UpdateAsync(node.Id, spec =>
             {
-                spec.Role = "worker";
+                spec.Role = SwarmRole.Worker;
                 if ((spec.Labels ??= []).TryAdd(ExchangeLabel, spec.Availability) && spec.Availability == "active")
                     spec.Availability = "pause";
             }, cancellation);
@@ -253,7 +253,7 @@ public sealed class ClusterExchange(
     {
         foreach (var id in hosts.Where(host => host != first).Select(host => _facts[host].Engine.NodeId))
         {
-            await managers.UpdateAsync(id, spec => spec.Role = "manager", cancellation);
+            await managers.UpdateAsync(id, spec => spec.Role = SwarmRole.Manager, cancellation);
             await HostLoop.UntilAsync(
                 TimeProvider.System,
                 $"timed out waiting for {hosts.First(host => _facts[host].Engine.NodeId == id)} to become a manager. "

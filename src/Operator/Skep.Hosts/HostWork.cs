@@ -231,7 +231,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private async Task ChangeRoleAsync(HostChange.ChangeRole change, ManagerLink managers, CancellationToken cancellation)
     {
         var isPromotion = change.Host.Role == HostRole.Manager;
-        await managers.UpdateAsync(change.Node.Id, node => node.Role = isPromotion ? "manager" : "worker", cancellation);
+        await managers.UpdateAsync(change.Node.Id, node => node.Role = isPromotion ? SwarmRole.Manager : SwarmRole.Worker, cancellation);
         await HostLoop.UntilAsync(clock, isPromotion ? "timed out waiting for the node to become a manager. See: skep doctor"
             : "timed out waiting for the node to be demoted. See: skep doctor", async () =>
             (await managers.NodesAsync(cancellation)).FirstOrDefault(node => node.Id == change.Node.Id) is { } node && node.Reachability == (isPromotion ? "reachable" : null), cancellation);

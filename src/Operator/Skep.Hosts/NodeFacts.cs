@@ -59,7 +59,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
         return new NodeFacts(
             node.ID,
             node.Description.Hostname,
-            node.Spec.Role == "manager" ? HostRole.Manager : HostRole.Worker,
+            node.Spec.IsManager() ? HostRole.Manager : HostRole.Worker,
             node.Spec.Availability is { Length: > 0 } availability ? availability : "active",
             node.Status.State == NodeState.Ready,
             node.ManagerStatus?.Reachability,

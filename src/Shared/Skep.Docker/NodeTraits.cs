@@ -5,7 +5,8 @@ public readonly record struct NodeTraits(
     string Id, string Hostname, bool IsManager = false, string? Address = null, string? Os = null, string? Architecture = null, IReadOnlyDictionary<string, string>? Labels = null, IReadOnlyDictionary<string, string>? EngineLabels = null)
 {
     public static NodeTraits Of(Types.Node node) =>
-        new(node.ID, node.Description.Hostname, node.Spec.Role == "manager", node.Status.Addr, node.Description.Platform.OS, node.Description.Platform.Architecture, node.Spec.Labels, node.Description.Engine.Labels);
+        new(node.ID, node.Description.Hostname, node.Spec.IsManager(), node.Status.Addr,
+            node.Description.Platform.OS, node.Description.Platform.Architecture, node.Spec.Labels, node.Description.Engine.Labels);
 
     /// <summary>The managers that must take tasks, since the constraints of a service fit them and no worker.</summary>
     /// <param name="services">The constraints of each service.</param>

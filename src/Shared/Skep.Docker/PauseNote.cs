@@ -28,6 +28,6 @@ public sealed record PauseNote(string Volume, ulong Replicas, string To, IReadOn
     public bool HasStarted(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
-        return service.Spec.TaskTemplate.Placement?.Constraints?.Contains($"node.id=={To}") == true;
+        return service.Spec.TaskTemplate.Placement?.Constraints?.Contains(NodeConstraint.Pin(To)) == true;
     }
 }

@@ -7,7 +7,7 @@ public static class SpareManagers
     public const string MaintenanceLabel = "skep.maintenance";
 
     public static bool IsSpare(Types.Node node) =>
-        node?.Spec is { Role: "manager", Availability: "drain", Labels: { } labels }
+        node?.Spec is { Availability: "drain", Labels: { } labels } && node.Spec.IsManager()
         && labels.GetValueOrDefault(DockerLabels.Drained) == "active"
         && !labels.ContainsKey(MaintenanceLabel);
 }

@@ -135,10 +135,4 @@ public static class VolumeLabels
 
     /// <summary>Whether a service is one of Skep's own, which look after their data themselves.</summary>
     public static bool IsSkeps(IReadOnlyDictionary<string, string>? labels) => labels?.GetValueOrDefault(DockerLabels.Stack)?.StartsWith("skep-", StringComparison.Ordinal) == true;
-
-    /// <returns>The id, or else the name, of the one node that these constraints allow; null if they name none.</returns>
-    public static string? NodeIn(IEnumerable<string>? constraints) => constraints?.Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
-        .Where(sides => sides.Length == 2 && sides[0].ToUpperInvariant() is "NODE.ID" or "NODE.HOSTNAME")
-        .OrderBy(sides => sides[0].ToUpperInvariant() is not "NODE.ID")
-        .FirstOrDefault()?[1];
 }

@@ -108,7 +108,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
     public Problem? LostNode(string serviceId)
     {
-        if (_services.GetValueOrDefault(serviceId) is not { } service || VolumeLabels.NodeIn(service.Constraints) is not { } tie)
+        if (_services.GetValueOrDefault(serviceId) is not { } service || NodeConstraint.NodeIn(service.Constraints) is not { } tie)
             return null;
         var (node, saved) = (NodeOf(service),
             service.Volumes.Except(service.Shared).Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
@@ -201,7 +201,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 + $"or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),
     };
 
-    private NodeRow? NodeOf(DataService service) => VolumeLabels.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
+    private NodeRow? NodeOf(DataService service) =>
+        NodeConstraint.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
 
     private string Age(DateTimeOffset? time) => ServiceProblems.Ago(now - time!.Value);
 

@@ -63,7 +63,7 @@ public static class StateArchive
             swarm.ID,
             (await api.FindSkepdAsync(cancellation))!.Version,
             [.. nodes.Select(node => new SavedNode(
-                node.ID, node.Description.Hostname, node.Spec.Role == "manager", node.Spec.Availability == "drain", node.Spec.Labels ?? []))],
+                node.ID, node.Description.Hostname, node.Spec.IsManager(), node.Spec.Availability == "drain", node.Spec.Labels ?? []))],
             [.. services.Select(spec => spec.Name).Order(StringComparer.Ordinal)])
         {
             Unsaved = [.. local.Except(backups.Keys).Order(StringComparer.Ordinal)],

@@ -8,7 +8,7 @@ internal static class HelperNodes
     public static async Task<Types.Node> AnyAsync(DockerApi api, CancellationToken cancellation) =>
         (await api.Nodes.ListAsync(cancellation))
             .Where(node => node.TakesTasks() && DockerLabels.NamespaceOf(node) is null)
-            .OrderBy(node => node.Spec.Role != "manager")
+            .OrderBy(node => !node.Spec.IsManager())
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
             .FirstOrDefault() ?? throw new CommandException(
                 "no node is ready and active, and skep needs one to run a helper container. See: docker node ls");

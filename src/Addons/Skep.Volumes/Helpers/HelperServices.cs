@@ -158,7 +158,8 @@ internal sealed class HelperServices(
         if (helper.HasEngine)
             mounts.Add(program.SocketMount);
 
-        var spec = program.Once(["volume", "keep"], mounts, new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
+        var oneTask = new Types.ServiceMode { Replicated = new() { Replicas = 1 } };
+        var spec = program.Once(["volume", "keep"], mounts, oneTask, [NodeConstraint.Pin(helper.Node.ID)]);
         spec.Labels![HelperLeftovers.Label] = string.Join(' ', helper.Volumes.Select(mount => Path.GetFileName(mount.Target)));
         var container = spec.TaskTemplate.ContainerSpec!;
         container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record)

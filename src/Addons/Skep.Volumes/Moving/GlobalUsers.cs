@@ -22,7 +22,7 @@ internal static class GlobalUsers
                 + string.Join(", ", nodes.Select(node => node.Description.Hostname));
             if (!mount.ReadOnly && replacesData)
             {
-                var flags = string.Join(' ', nodes.Select(node => $"--constraint-add 'node.id!={node.ID}'"));
+                var flags = string.Join(' ', nodes.Select(node => $"--constraint-add '{NodeConstraint.Exclude(node.ID)}'"));
                 throw new CommandException($"{use}. Mount the volume with :ro, "
                     + $"or first stop the service there: docker service update {flags} {name}");
             }

@@ -260,7 +260,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     }
 
     /// <summary>The same constraints, but for another node.</summary>
-    internal static List<string> ConstraintsOn(string node, IEnumerable<string> constraints) => [.. constraints.Where(constraint => !IsOwn(constraint)), $"node.id=={node}"];
+    internal static List<string> ConstraintsOn(string node, IEnumerable<string> constraints) =>
+        [.. constraints.Where(constraint => !IsOwn(constraint)), NodeConstraint.Pin(node)];
 
     private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target, bool needsPin, bool isSaved)
     {
@@ -286,13 +287,12 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (service.Spec.Mode.ReplicatedJob is { } job)
             yield return $"the job {name} also moves to {there}"
                 + (isSaved || job.TotalCompletions == 0 ? "" : ", which makes it run once more");
-        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint =>
-            IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
-            && VolumeLabels.NodeIn([own]) != there)
+        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => NodeConstraint.Parse(constraint)?.IsId == false) is { } own
+            && NodeConstraint.NodeIn([own]) != there)
             yield return $"{name} has the constraint {own}. Write {there} into its Compose file, or remove that constraint";
         foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))
             yield return $"{name} also reads {folder.Source}, which must be on {there} too";
     }
 
-    private static bool IsOwn(string constraint) => VolumeLabels.NodeIn([constraint]) is not null;
+    private static bool IsOwn(string constraint) => NodeConstraint.Parse(constraint) is not null;
 }

@@ -162,7 +162,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
     {
         // What has a task on each node has data of its own on each. Image stores copy from each other.
         var tied = map.Services.Where(service => !service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels)
-            && (VolumeLabels.NodeIn(service.Spec.Constraints()) is not null || VolumeUse.Volumes(service).Any(VolumeUse.NeedsPin)));
+            && (NodeConstraint.NodeIn(service.Spec.Constraints()) is not null || VolumeUse.Volumes(service).Any(VolumeUse.NeedsPin)));
         var storage = VolumeUse.StorageOf(map.Services);
         var uses = VolumeUse.Of([.. tied], map.Tasks, map.Nodes, map.Records)
             .Where(use => storage[use.Volume] != StorageKind.Shared).ToList();

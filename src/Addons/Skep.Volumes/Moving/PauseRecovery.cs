@@ -101,7 +101,7 @@ public sealed class PauseRecovery(VolumeContext context)
     }
 
     internal static bool IsPinnedElsewhere(Types.Service service, VolumeRecord home) =>
-        VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } node && node != home.NodeId && node != home.Hostname;
+        NodeConstraint.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } node && node != home.NodeId && node != home.Hostname;
 
     private async Task<IReadOnlyList<Pause>> FindAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)
     {

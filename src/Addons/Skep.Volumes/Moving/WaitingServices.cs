@@ -12,7 +12,7 @@ internal static class WaitingServices
         from service in services
         let spec = service.Spec
         where spec.Replicas() > 0 && (!spec.IsJob() || Labels.IsScheduled(spec.Labels)) && !VolumeLabels.IsSkeps(spec.Labels)
-        let node = VolumeLabels.NodeIn(spec.Constraints())
+        let node = NodeConstraint.NodeIn(spec.Constraints())
         where node is not null
         select (service, node);
 
@@ -24,10 +24,11 @@ internal static class WaitingServices
 
     private static string RemedyFor(Types.ServiceSpec spec, Types.Node? rejoined)
     {
-        var pin = spec.Constraints().First(constraint => VolumeLabels.NodeIn([constraint]) == VolumeLabels.NodeIn(spec.Constraints()));
+        var node = NodeConstraint.NodeIn(spec.Constraints());
+        var pin = spec.Constraints().First(constraint => NodeConstraint.Parse(constraint)?.Node == node);
         var unpin = $"docker service update --constraint-rm '{pin}'";
         if (rejoined is not null)
-            return $"To use the host under its new ID: {unpin} --constraint-add node.id=={rejoined.ID} {spec.Name}";
+            return $"To use the host under its new ID: {unpin} --constraint-add {NodeConstraint.Pin(rejoined.ID)} {spec.Name}";
         var paths = DataMounts.Of(spec.TaskTemplate, spec).Where(mount => mount.Type == "bind").Select(mount => mount.Source).ToList();
         if (paths.Count == 0)
             return $"To let it run elsewhere: {unpin} {spec.Name}";

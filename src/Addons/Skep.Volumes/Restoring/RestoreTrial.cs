@@ -89,7 +89,7 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         if (BackupPolicy.Of(service.Spec.Name, service.Spec.Labels)?.Check is { } check)
             (container.Healthcheck ??= new() { Interval = 2 * Second }).Test = ["CMD", .. check];
         task.Networks = [new() { Target = network, Aliases = [.. (task.Networks ?? []).SelectMany(attachment => attachment.Aliases ?? []).Append(service.Spec.Name.Split('@')[0]).Distinct()] }];
-        task.Placement = new() { Constraints = [$"node.id=={plan.To.ID}"] };
+        task.Placement = new() { Constraints = [NodeConstraint.Pin(plan.To.ID)] };
         task.Resources = new() { Limits = task.Resources?.Limits };
         task.RestartPolicy = new() { Condition = "any", Delay = 2 * Second };
         task.LogDriver = new() { Name = "json-file" };

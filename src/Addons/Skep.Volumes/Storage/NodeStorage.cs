@@ -62,7 +62,7 @@ public static class NodeStorage
                 : null;
         var key = present?.Spec.Data is { } data ? Encoding.UTF8.GetString(data) : Passwords.Make();
         var spec = program.Lasting(stack, ["volume", "serve"], new() { Type = "volume", Source = Volume, Target = Folder },
-            $"node.id=={node.ID}", Memory);
+            NodeConstraint.Pin(node.ID), Memory);
         spec.TaskTemplate.ContainerSpec!.Configs = [stack.AddConfig(KeyPath, key, isKey: true)];
         stack.AddService(NameOn(node), spec);
         if (!isDryRun)

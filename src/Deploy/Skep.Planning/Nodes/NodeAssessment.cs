@@ -106,7 +106,7 @@ public sealed class NodeAssessment
             if (!isThere && !(disk is null && mayRunThere))
                 continue;
             var data = DataOf(kind, mount.Source, service, node, isThere ? DataEvidence.Current : DataEvidence.Possible);
-            yield return data with { NeedsPin = VolumeLabels.NodeIn(service.Spec.Constraints()) is null };
+            yield return data with { NeedsPin = NodeConstraint.NodeIn(service.Spec.Constraints()) is null };
         }
     }
 

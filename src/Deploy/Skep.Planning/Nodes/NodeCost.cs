@@ -109,5 +109,6 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
             + "Copy the data by hand",
     };
 
-    private static string Pin(string service, string hostname) => $"docker service update --constraint-add node.hostname=={hostname} {service}";
+    private static string Pin(string service, string hostname) =>
+        $"docker service update --constraint-add {NodeConstraint.OnHost(hostname)} {service}";
 }

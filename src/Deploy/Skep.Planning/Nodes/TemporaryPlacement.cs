@@ -7,7 +7,6 @@ namespace Skep.Planning.Nodes;
 /// A constraint that a service has while Skep drains a node. Managers keep the tasks that meet a new constraint, so it
 /// restarts no others. The service's labels say how to take it back, so that any later command can.
 /// </summary>
-/// <param name="Constraint">Its spaces tell it from the pins of skep deploy.</param>
 public sealed record TemporaryPlacement(string Constraint)
 {
     /// <summary>Of a service: the temporary constraints, separated by commas.</summary>
@@ -23,14 +22,14 @@ public sealed record TemporaryPlacement(string Constraint)
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
     /// <summary>Makes a rolling update replace the tasks on a node, in the service's own order.</summary>
-    public static TemporaryPlacement Avoid(string nodeId) => new($"node.id != {nodeId}");
+    public static TemporaryPlacement Avoid(string nodeId) => new(NodeConstraint.DrainAvoid(nodeId));
 
     /// <summary>Makes the tasks of a service on one node wait for it.</summary>
-    public static TemporaryPlacement WaitOn(string nodeId) => new($"node.id == {nodeId}");
+    public static TemporaryPlacement WaitOn(string nodeId) => new(NodeConstraint.DrainWait(nodeId));
 
     /// <summary>The same for a service on several nodes. With one replica per node allowed, all others are full.</summary>
     public static TemporaryPlacement WaitOnNodes(string serviceId, IReadOnlyList<string> nodes, int tasksOnNode) =>
-        new($"node.labels.{NodeLabel(serviceId)} == true") { Nodes = nodes, TasksOnNode = (ulong)tasksOnNode };
+        new(NodeConstraint.DrainWaitOnLabel(NodeLabel(serviceId))) { Nodes = nodes, TasksOnNode = (ulong)tasksOnNode };
 
     public static string NodeLabel(string serviceId) => $"skep.drain.{serviceId}";
 

@@ -44,7 +44,7 @@ public static class OneOff
         task.Placement ??= new();
         task.Placement.MaxReplicas = 0;
         if (node is not null && service.PinnedNode() is null)
-            (task.Placement.Constraints ??= []).Add(ServiceSpecs.PinPrefix + node);
+            (task.Placement.Constraints ??= []).Add(NodeConstraint.Pin(node));
         (task.RestartPolicy, task.ForceUpdate) = (new() { Condition = "none" }, 0);
         // The managers cannot read the logs of every driver.
         task.LogDriver = new() { Name = "json-file" };

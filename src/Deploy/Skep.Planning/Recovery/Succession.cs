@@ -48,14 +48,14 @@ public static class Succession
     /// <param name="successors">The new nodes, by the IDs of the lost ones.</param>
     public static string Redirect(string constraint, IReadOnlyList<SavedNode> lost, IReadOnlyDictionary<string, Node> successors)
     {
-        if (constraint.Split("==", StringSplitOptions.TrimEntries) is not [var key, var value])
+        if (NodeConstraint.Parse(constraint) is not var (value, isId))
             return constraint;
-        bool Is(string text, string other) => text.Equals(other, StringComparison.OrdinalIgnoreCase);
-        if (Is(key, "node.id"))
-            return successors.TryGetValue(value, out var next) ? $"node.id=={next.ID}" : constraint;
-        return Is(key, "node.hostname") && !successors.Values.Any(node => Is(node.Description.Hostname, value))
-            && lost.FirstOrDefault(node => Is(node.Hostname, value)) is { } named
-            ? $"node.hostname=={successors[named.Id].Description.Hostname}"
+        if (isId)
+            return successors.TryGetValue(value, out var next) ? NodeConstraint.Pin(next.ID) : constraint;
+        bool IsNamed(string hostname) => hostname.Equals(value, StringComparison.OrdinalIgnoreCase);
+        return !successors.Values.Any(node => IsNamed(node.Description.Hostname))
+            && lost.FirstOrDefault(node => IsNamed(node.Hostname)) is { } named
+            ? NodeConstraint.OnHost(successors[named.Id].Description.Hostname)
             : constraint;
     }
 

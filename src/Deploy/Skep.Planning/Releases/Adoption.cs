@@ -84,7 +84,7 @@ public static class Adoption
             volumes = [.. volumes.Union(spec.TaskTemplate.WrittenSources())];
         // The volume's record says where the service runs. The volume may have moved by the time of a rollback.
         if (!keepsPins && isPinned && volumes.Count > 0)
-            spec.TaskTemplate.Placement!.Constraints!.Remove(ServiceSpecs.PinPrefix + spec.PinnedNode());
+            spec.TaskTemplate.Placement!.Constraints!.Remove(NodeConstraint.Pin(spec.PinnedNode()!));
         var key = spec.Name.StartsWith($"{project}_", StringComparison.Ordinal) ? spec.Name[(project.Length + 1)..] : spec.Name;
         return new(key, spec, new Dictionary<string, Readiness>(), volumes);
     }

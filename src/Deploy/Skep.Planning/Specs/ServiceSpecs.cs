@@ -7,9 +7,6 @@ namespace Skep.Planning.Specs;
 /// <summary>Small questions about service specs and tasks.</summary>
 public static class ServiceSpecs
 {
-    /// <summary>The beginning of the constraint that pins a service to the node with its data.</summary>
-    public const string PinPrefix = "node.id==";
-
     public static T Copy<T>(T value) =>
         JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, GoJson.TypeOf<T>()), GoJson.TypeOf<T>())!;
 
@@ -95,8 +92,7 @@ public static class ServiceSpecs
 
     /// <returns>The ID of the node that it is pinned to; null if there is none.</returns>
     public static string? PinnedNode(this ServiceSpec spec) =>
-        spec.Constraints()
-            .FirstOrDefault(constraint => constraint.StartsWith(PinPrefix, StringComparison.Ordinal))?[PinPrefix.Length..];
+        spec.Constraints().Select(NodeConstraint.PinnedBy).FirstOrDefault(node => node is not null);
 
     /// <summary>The ports that the spec chooses itself.</summary>
     public static IEnumerable<PortConfig> PublishedPorts(this ServiceSpec spec) =>

@@ -22,7 +22,7 @@ internal static class OutdatedConstraints
         [
             .. service.Spec.Constraints()
                 .Where(constraint => options.Restores is not null
-                    || (deployed.Contains(constraint) && VolumeLabels.NodeIn([constraint]) is not null))
+                    || (deployed.Contains(constraint) && NodeConstraint.Parse(constraint) is not null))
                 .Except(Docker.Grants.HostLabel.NeededBy(service.Spec).Select(label => label.Constraint))
                 .Where(constraint => !Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(home))),
         ];

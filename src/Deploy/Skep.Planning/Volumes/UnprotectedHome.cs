@@ -28,17 +28,14 @@ public static class UnprotectedHome
     public static ServiceSpec With(ServiceSpec spec, string node)
     {
         var copy = Without(spec, node);
-        ((copy.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(ConstraintOf(node));
+        ((copy.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(NodeConstraint.DeploymentHold(node));
         return copy;
     }
 
     public static ServiceSpec Without(ServiceSpec spec, string node)
     {
         var copy = ServiceSpecs.Copy(spec);
-        copy.TaskTemplate.Placement?.Constraints?.Remove(ConstraintOf(node));
+        copy.TaskTemplate.Placement?.Constraints?.Remove(NodeConstraint.DeploymentHold(node));
         return copy;
     }
-
-    /// <summary>Its space tells it from a pin, and from the constraint of a drain.</summary>
-    private static string ConstraintOf(string node) => $"node.id =={node}";
 }

@@ -121,7 +121,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         {
             var labels = spec.Labels ??= [];
             var wasInterrupted = !labels.TryAdd(SpareManagers.MaintenanceLabel, "true") && labels.ContainsKey(DockerLabels.Drained);
-            wasInUse = spec.Availability != "drain" || (wasInterrupted && spec.Role != "manager");
+            wasInUse = spec.Availability != "drain" || (wasInterrupted && !spec.IsManager());
             if (spec.Availability != "drain" && !wasInterrupted)
             {
                 // The pause of a node that autoscaling empties is temporary too.

@@ -88,7 +88,7 @@ internal sealed class ExecAgents(IManager manager)
                 },
             },
             Restart = new() { Condition = RestartPolicy.Types.RestartCondition.None },
-            Placement = new() { Constraints = { $"node.id=={nodeId}" } },
+            Placement = new() { Constraints = { NodeConstraint.Pin(nodeId) } },
         },
         Endpoint = new()
         {

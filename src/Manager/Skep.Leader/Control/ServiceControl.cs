@@ -124,7 +124,9 @@ internal static class ServiceControl
     private static bool IsPause(Wire.Service present, Wire.ServiceSpec wanted) =>
         (present.Spec.Annotations.Labels.ContainsKey(Docker.VolumeLabels.Pause) || wanted.Annotations.Labels.ContainsKey(Docker.VolumeLabels.Pause))
         && Equals(present.Spec.Task.Container, wanted.Task.Container)
-        && (present.PreviousSpec is not { } previous || Docker.VolumeLabels.NodeIn(previous.Task.Placement?.Constraints) == Docker.VolumeLabels.NodeIn(wanted.Task.Placement?.Constraints));
+        && (present.PreviousSpec is not { } previous || NodeOf(previous) == NodeOf(wanted));
+
+    private static string? NodeOf(Wire.ServiceSpec spec) => Docker.NodeConstraint.NodeIn(spec.Task.Placement?.Constraints);
 
     private static Wire.Service RolledBack(Turn turn, Wire.Service present)
     {

@@ -153,7 +153,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
     {
         try
         {
-            var active = nodes.Where(node => node.Spec is { Role: "manager", Availability: not "drain" });
+            var active = nodes.Where(node => node.Spec.IsManager() && node.Spec.Availability != "drain");
             var costs = await Guard.CostsAsync(_managers!.Api, active.ToDictionary(node => node.ID, _ => NodeAction.Drain), cancellation);
             return costs.SelectMany(cost => cost.Data, (cost, data) => (cost.Node.ID, Data: data)).ToLookup(one => one.ID, one => one.Data);
         }

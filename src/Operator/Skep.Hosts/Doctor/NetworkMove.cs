@@ -25,10 +25,10 @@ internal static class NetworkMove
         // A restart could move these away from their data.
         var movable = users.Select(user => user.Service)
             .Where(service => service is { Replicas: > 0, Name: not BuiltInRegistry.Service, Spec.TaskTemplate: var task }
-                && task.WrittenSources().Any() && VolumeLabels.NodeIn(task.Placement?.Constraints) is null)
+                && task.WrittenSources().Any() && NodeConstraint.NodeIn(task.Placement?.Constraints) is null)
             .ToDictionary(service => service.Name, service => OnlyNodeOf(cluster, service));
         IEnumerable<string> Pin(Types.Service service) =>
-            movable.GetValueOrDefault(service.Name) is { } node ? [$"--constraint-add node.id=={node}"] : [];
+            movable.GetValueOrDefault(service.Name) is { } node ? [$"--constraint-add {NodeConstraint.Pin(node)}"] : [];
         string[] commands =
         [
             .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - cluster.SpareRegistryReplicas}"),

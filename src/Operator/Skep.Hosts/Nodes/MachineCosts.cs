@@ -46,7 +46,7 @@ public sealed class MachineCosts
         var data = _assessment.DataOn(node);
         if (data.Count > 0)
             return data.Any(one => one.Evidence == DataEvidence.Current) ? 4 : 3;
-        var isUsed = node.Status.State == NodeState.Ready && (node.Spec.Availability != "drain" || node.Spec.Role == "manager");
+        var isUsed = node.Status.State == NodeState.Ready && (node.Spec.Availability != "drain" || node.Spec.IsManager());
         return !isUsed ? 0 : _assessment.HasRegistryReplica(node) ? 2 : 1;
     }
 

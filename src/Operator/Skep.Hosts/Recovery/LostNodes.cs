@@ -87,7 +87,7 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
             await api.Services.UpdateAsync(service.ID, spec => spec.TaskTemplate.Placement!.Constraints = after, cancellation);
         if (service.Spec.IsFileService())
             return;
-        foreach (var constraint in after.Except(before).Where(constraint => !constraint.StartsWith(ServiceSpecs.PinPrefix, StringComparison.Ordinal)))
+        foreach (var constraint in after.Except(before).Where(constraint => NodeConstraint.PinnedBy(constraint) is null))
             report($"note: {service.Spec.Name} has the constraint {constraint} now, because its former node is lost. "
                 + "Write the constraint into its Compose file too");
         if (service.Spec.TaskTemplate.WrittenSources().Except(shared.Select(mount => mount.Source)).ToList() is { Count: > 0 } unsaved)

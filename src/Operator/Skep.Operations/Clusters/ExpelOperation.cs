@@ -75,7 +75,7 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
         if ((await FindAsync(node, cancellation)).ManagerStatus is not null)
         {
             context.Report($"demoting {node} …");
-            await api.Nodes.UpdateAsync(node, spec => spec.Role = "worker", cancellation);
+            await api.Nodes.UpdateAsync(node, spec => spec.Role = Docker.SwarmRole.Worker, cancellation);
         }
         for (var poller = new Poller(context.Clock,
             s_demotionTimeout)

@@ -96,7 +96,7 @@ public sealed class TokenOperations(OperationContext context, DockerApi api)
         var actions = tokens.SelectMany(token => token.NodeIDs).ToDictionary(id => id, _ => NodeAction.Remove);
         var guard = DataGuards.Create(ssh: null, abandoned);
         var costs = await guard.CostsAsync(api, actions, cancellation);
-        if (costs.FirstOrDefault(cost => cost.Node.Spec.Role == "manager") is { Hostname: var manager })
+        if (costs.FirstOrDefault(cost => cost.Node.Spec.IsManager()) is { Hostname: var manager })
             throw new CommandException($"{manager} is a manager now. First run: docker node demote {manager}");
         foreach (var cost in costs)
         {

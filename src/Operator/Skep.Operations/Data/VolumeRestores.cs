@@ -78,7 +78,7 @@ public static class VolumeRestores
             ];
         }
         var removal = $"docker node demote {node.ID} && docker node rm --force {node.ID}";
-        return node.Spec.Role == "manager" ? [$"To replace the manager {name}, promote another node, and run: {removal}"] : [];
+        return node.Spec.IsManager() ? [$"To replace the manager {name}, promote another node, and run: {removal}"] : [];
     }
 
     internal static void Record(VolumeSession session, RestorePlan plan, RestoreResult result)

@@ -29,6 +29,7 @@ public static class GoJson
                 new NullIsDefault<long>((ref r) => r.GetInt64(), static (w, v) => w.WriteNumberValue(v)),
                 new NullIsDefault<ulong>((ref r) => r.GetUInt64(), static (w, v) => w.WriteNumberValue(v)),
                 new NullIsDefault<float>((ref r) => r.GetSingle(), static (w, v) => w.WriteNumberValue(v)),
+                new NullIsDefault<SwarmRole>((ref r) => new(r.GetString()), static (w, v) => w.WriteStringValue(v.ToString())),
                 new NullStringIsEmpty(),
                 new StateConverter<TaskState>(StateNames.Name),
                 new StateConverter<NodeState>(StateNames.Name),
@@ -74,6 +75,7 @@ public static class GoJson
         ulong number => number == 0,
         float number => number == 0,
         TaskState state => state == TaskState.None,
+        SwarmRole role => string.IsNullOrEmpty(role.Name),
         ICollection items => items.Count == 0,
         _ => false,
     };

@@ -19,8 +19,10 @@ public sealed class Node : StoredObject
 [OmitEmpty]
 public sealed class NodeSpec : AnnotatedSpec
 {
-    public string Role { get; set; } = "";
+    public SwarmRole Role { get; set; }
     public string Availability { get; set; } = "";
+
+    public bool IsManager() => Role == SwarmRole.Manager;
 }
 
 public sealed class NodeDescription

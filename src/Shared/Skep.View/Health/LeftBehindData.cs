@@ -38,7 +38,7 @@ internal static class LeftBehindData
             $"{use.Target} in the volume {use.Volume} on {(use.Task.Node is [_, ..] node ? node : "a removed node")}");
         var home = left.Find(use => use.Task.Node.Length > 0)?.Task.Node;
         var back = Remedy.If(home is not null,
-            $"to return to the data on {home ?? ""}, {Run.Update(service.Name, $"--constraint-add node.hostname=={home}")}; ");
+            $"to return to the data on {home ?? ""}, {Run.Update(service.Name, $"--constraint-add {NodeConstraint.OnHost(home ?? "")}")}; ");
         return new(s_cause, Severity.Warning, Subject.Service(service.Id, service.Name),
             $"{service.Name} has changed nodes, and has left data behind: {string.Join(", ", places.Distinct())}.",
             $"{back}to continue without that data, "

@@ -78,7 +78,7 @@ public abstract class PlanFixture
     {
         ID = id,
         Description = new() { Hostname = hostname },
-        Spec = new() { Role = "worker", Availability = "active", Labels = labels.ToDictionary() },
+        Spec = new() { Role = SwarmRole.Worker, Availability = "active", Labels = labels.ToDictionary() },
         Status = new() { State = NodeState.Ready },
     };
 
@@ -132,7 +132,7 @@ public abstract class PlanFixture
     private static Node Spare(string id, string hostname)
     {
         var node = Worker(id, hostname, (DockerLabels.Drained, "active"));
-        (node.Spec.Role, node.Spec.Availability) = ("manager", "drain");
+        (node.Spec.Role, node.Spec.Availability) = (SwarmRole.Manager, "drain");
         return node;
     }
 }

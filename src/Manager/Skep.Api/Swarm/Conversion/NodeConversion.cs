@@ -8,7 +8,7 @@ internal static class NodeConversion
         Spec = new Types.NodeSpec
         {
             // All engines are workers. The manager is the skepd beside the engine.
-            Role = managers.IsManager(node.Id) ? "manager" : "worker",
+            Role = managers.IsManager(node.Id) ? SwarmRole.Manager : SwarmRole.Worker,
             Availability = Words.Availability.Of(node.Spec?.Availability ?? default),
         }.WithAnnotations(node.Spec?.Annotations),
         Description = node.Description is { } description ? ToApi(description) : new Types.NodeDescription(),
@@ -24,7 +24,7 @@ internal static class NodeConversion
     /// <exception cref="ApiException">400: a value is invalid.</exception>
     public static Wire.NodeSpec ToWire(this Types.NodeSpec spec)
     {
-        if (!Words.Role.TryParse(spec.Role, out var role))
+        if (!Words.Role.TryParse(spec.Role.ToString(), out var role))
             throw new ApiException(400, $"invalid Role: \"{spec.Role}\"");
         if (!Words.Availability.TryParse(spec.Availability, out var availability))
             throw new ApiException(400, $"invalid Availability: \"{spec.Availability}\"");
