@@ -30,6 +30,13 @@ public sealed class CiGuardTests : IDisposable
         await ExpectAsync(".ci/run", 1, "check: shellcheck FAILED", "1 passed, 0 failed, 0 skipped");
     }
 
+    [Fact]
+    public async Task A_long_line_fails_CI()
+    {
+        _checkout.Stub("scripts/check-line-length", "exit 1");
+        await ExpectAsync(".ci/run", 1, "check: no new line over 140 columns FAILED", "1 passed, 0 failed, 0 skipped");
+    }
+
     [Theory]
     [InlineData(".ci/run")]
     [InlineData("./test")]

@@ -25,7 +25,7 @@ internal sealed class StubCheckout : IDisposable
     [
         "build", "package", "scripts/install-engine", "scripts/install-chromium", "scripts/fetch-axe",
         "scripts/fetch-test-programs", "scripts/build-release", "scripts/compile", "lab/newer-engine",
-        "bin/dotnet", "bin/git", "bin/shellcheck", "scripts/check-python",
+        "bin/dotnet", "bin/git", "bin/shellcheck", "scripts/check-python", "scripts/check-line-length",
     ];
 
     /// <summary>PATH has only these and the stubs, so no script can reach the machine's own apt-get or dotnet.</summary>
@@ -40,12 +40,11 @@ internal sealed class StubCheckout : IDisposable
     public StubCheckout()
     {
         foreach (var script in RealScripts)
-            File.Copy(Path.Combine(SourceTree.Root, script), PathOf(script));
+            UseRealScript(script);
         foreach (var stub in Stubs)
             Stub(stub, "exit 0");
-        var searchPath = Environment.GetEnvironmentVariable("PATH")!.Split(':');
         foreach (var tool in Tools)
-            File.CreateSymbolicLink(PathOf($"bin/{tool}"), searchPath.Select(dir => $"{dir}/{tool}").First(File.Exists));
+            UseRealTool(tool);
 
         StubProject("tests/Skep.EndToEnd", CopyReport);
         Write(AllowedSkips, "");
@@ -57,6 +56,15 @@ internal sealed class StubCheckout : IDisposable
     public void Write(string path, string text) => File.WriteAllText(PathOf(path), text);
 
     public void Remove(string path) => File.Delete(PathOf(path));
+
+    public void UseRealScript(string path) => File.Copy(Path.Combine(SourceTree.Root, path), PathOf(path), overwrite: true);
+
+    public void UseRealTool(string name)
+    {
+        var searchPath = Environment.GetEnvironmentVariable("PATH")!.Split(':');
+        Remove($"bin/{name}");
+        File.CreateSymbolicLink(PathOf($"bin/{name}"), searchPath.Select(dir => $"{dir}/{name}").First(File.Exists));
+    }
 
     public void Stub(string path, string commands)
     {
