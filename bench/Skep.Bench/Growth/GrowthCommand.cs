@@ -11,18 +11,12 @@ internal static class GrowthCommand
         var quick = new Option<bool>("--quick") { Description = "a small grid, in artifacts/growth-quick: three minutes, to see that all of it works" };
         var again = new Option<bool>("--again") { Description = "measure cases that have their file, too" };
         var noRun = new Option<bool>("--no-run") { Description = "measure nothing: list the cases, and show what there is" };
-        var docs = new Option<bool>("--docs") { Description = "update docs/reference/performance.md and its plots" };
         var command = new Command("growth", """
             Growth: what a task and a node cost at 1k to 1M tasks and 100 to 10,000 nodes (the parts alone: to 100,000).
             Each case has a file in artifacts/growth/; a case that has it is not measured again. Needs root for the lab, and a machine with nothing else to do.
-            """) { names, quick, again, noRun, docs };
+            """) { names, quick, again, noRun };
         command.SetAction(parsed =>
         {
-            if (parsed.GetValue(quick) && parsed.GetValue(docs))
-            {
-                Console.Error.WriteLine("the docs have the figures of the whole grid; what --quick measured is in artifacts/growth-quick/growth.md");
-                return 2;
-            }
             var grid = parsed.GetValue(quick) ? Grid.Quick : Grid.Full;
             Directory.CreateDirectory(grid.Folder);
             var wanted = parsed.GetValue(names)!;
@@ -36,8 +30,6 @@ internal static class GrowthCommand
             var report = new GrowthReport(grid, new Results(grid));
             report.WriteTo(new DirectoryInfo(grid.Folder));
             Console.WriteLine(report.Markdown());
-            if (parsed.GetValue(docs))
-                report.WriteIntoDocs();
             return failed == 0 ? 0 : 1;
         });
         return command;

@@ -6,11 +6,6 @@ namespace Skep.Bench.Growth;
 /// <summary>The figures as tables (Markdown) and plots (SVG).</summary>
 internal sealed class GrowthReport(Grid grid, Results results)
 {
-    private const string Document = "docs/reference/performance.md";
-    private const string Images = "docs/images";
-    private const string Begin = "<!-- growth: what follows is written by bench/growth --docs -->";
-    private const string End = "<!-- growth: end -->";
-
     private static readonly Figure[] WholeByTasks = [Figure.TaskCpu, Figure.TaskLog, Figure.Memory, Figure.Running];
     private static readonly Figure[] WholeByNodes = [Figure.TaskCpu, Figure.TaskLog, Figure.JoinCpu, Figure.IdleCpu, Figure.Memory, Figure.Joined, Figure.Running];
     private static readonly Figure[] PartsCpu = [Figure.Schedule, Figure.Apply, Figure.Encode, Figure.Parse, Figure.SnapshotWrite, Figure.SnapshotRead, Figure.Rebuild];
@@ -31,7 +26,9 @@ internal sealed class GrowthReport(Grid grid, Results results)
     public string Markdown()
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"All of it: `bench/growth --docs` (as root, nothing else running){(results.Origin is { } origin ? $"; measured {origin}" : "")}. The last column is the last size's cost by the first's.").AppendLine();
+        var measured = results.Origin is { } origin ? $"; measured {origin}" : "";
+        text.Append("All of it: `bench/growth` (as root, nothing else running)").Append(measured);
+        text.AppendLine(". The last column is the last size's cost by the first's.").AppendLine();
         Table(text, $"Tasks grow, {AtNodes}; whole", grid.TaskSizes, size => size.Tasks, WholeByTasks);
         Table(text, $"Nodes grow, {AtTasks}; whole", grid.NodeSizes.Where(size => grid.Cases.Contains(new GrowthCase(GrowthCase.Lab, size))), size => size.Nodes, WholeByNodes);
         Table(text, $"Tasks grow, {AtNodes}; parts", grid.TaskSizes, size => size.Tasks, [.. PartsCpu, .. PartsBytes]);
@@ -48,30 +45,13 @@ internal sealed class GrowthReport(Grid grid, Results results)
         return text.ToString().TrimEnd();
     }
 
-    /// <summary>growth.md and its plots, to look at before they go into the docs.</summary>
+    /// <summary>growth.md and its plots.</summary>
     public void WriteTo(DirectoryInfo folder)
     {
         File.WriteAllText(Path.Combine(folder.FullName, "growth.md"), Markdown() + "\n");
-        WriteImages(folder.CreateSubdirectory("images").FullName);
-    }
-
-    /// <exception cref="InvalidDataException">The page does not have the marks between which it goes.</exception>
-    public void WriteIntoDocs()
-    {
-        var page = File.ReadAllText(Document);
-        var (begin, end) = (page.IndexOf(Begin, StringComparison.Ordinal), page.IndexOf(End, StringComparison.Ordinal));
-        if (begin < 0 || end < begin)
-            throw new InvalidDataException($"{Document} has no line '{Begin}' and after it '{End}'");
-        var tables = Markdown().Replace("](images/", "](../images/", StringComparison.Ordinal);
-        File.WriteAllText(Document, page[..(begin + Begin.Length)] + "\n" + tables + "\n" + page[end..]);
-        Directory.CreateDirectory(Images);
-        WriteImages(Images);
-    }
-
-    private void WriteImages(string folder)
-    {
+        var images = folder.CreateSubdirectory("images").FullName;
         foreach (var (name, svg) in Plots)
-            File.WriteAllText(Path.Combine(folder, name), svg);
+            File.WriteAllText(Path.Combine(images, name), svg);
     }
 
     private string Plot(string title, string axis, IEnumerable<Size> sizes, Func<Size, int> number, Figure[] figures) =>
