@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Skep.Dashboard;
+using Skep.Docker;
 using Skep.History;
 using Skep.View;
 
@@ -17,14 +18,14 @@ public sealed class SampleApi(SampleCluster cluster) : IClusterApi
     private static readonly string[] LastWords = ["checkout 5.1 starts", "reading /run/secrets/payment_key", "payment_key: no such file", "cannot take payments without a key, giving up"];
 
     internal static IReadOnlyList<string> LastWordsOf(ClusterPicture cluster, string task) =>
-        cluster.TasksOf(new(task)).Rows is [{ State: "running" }] ? ["Listening on 0.0.0.0:2368"] : LastWords;
+        cluster.TasksOf(new(task)).Rows is [{ State: TaskState.Running }] ? ["Listening on 0.0.0.0:2368"] : LastWords;
 
     public async IAsyncEnumerable<LogRow> LogsAsync(string service, string task, int tail, bool follow, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var tasks = cluster.TasksOf(new RowQuery(task, service, Take: 5)).Rows;
         if (tasks.Count == 0)
             yield break;
-        var isDying = tasks.Any(row => row.State == "failed");
+        var isDying = tasks.Any(row => row.State == TaskState.Failed);
         for (var i = 0; i < (isDying ? LastWords.Length : 60); i++)
         {
             var row = tasks[i * 7 % (isDying ? 1 : tasks.Count)];

@@ -32,7 +32,7 @@ public sealed partial class SampleCluster
     protected override DateTimeOffset? LastChange => Morning.AddMinutes(-7);
 
     public SampleCluster Proxy() =>
-        Service(EdgeNames.Edge, "skep:3", _nodes.Count(node => node is { State: "ready", Availability: "active" }), stack: EdgeNames.Stack, cpus: 0, megabytes: 0)
+        Service(EdgeNames.Edge, "skep:3", _nodes.Count(node => node.TakesTasks()), stack: EdgeNames.Stack, cpus: 0, megabytes: 0)
             .Change(EdgeNames.Edge, edge =>
             edge with { Ports = [PublishedPort.Parse("host:80->8080/tcp"), PublishedPort.Parse("host:443->8443/tcp")] })
             .Service(EdgeNames.Control, "skep:3", 1, stack: EdgeNames.Stack, cpus: 0, megabytes: 0);
@@ -157,11 +157,11 @@ public sealed partial class SampleCluster
     {
         var index = _nodes.FindIndex(node => node.Name == name);
         var (lost, next) = (_nodes[index], _nodes[(index + 1) % _nodes.Count]);
-        _nodes[index] = lost with { State = "down" };
+        _nodes[index] = lost with { State = NodeState.Down };
         foreach (var (service, tasks) in _tasks)
         {
             _tasks[service] = tasks.ConvertAll(task => task.NodeId != lost.Id ? task
-                : task.Service == EdgeNames.Edge ? task with { DesiredState = "shutdown" }
+                : task.Service == EdgeNames.Edge ? task with { DesiredState = TaskState.Shutdown }
                 : task with { NodeId = next.Id, Node = next.Name });
         }
         return Change(EdgeNames.Edge, edge => edge with { Running = edge.Running - 1, Wanted = edge.Wanted - 1 });

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.View;
 
 namespace Skep.Sample;
@@ -54,9 +55,14 @@ public sealed partial class SampleCluster : ClusterPicture
         // Not all machines were bought in one year.
         var cores = 8 << (_nodes.Count < 10 ? _nodes.Count * 5 % 7 % 3 : _nodes.Count / 300 * 5 % 7 % 3);
         var address = string.Create(CultureInfo.InvariantCulture, $"10.0.{_nodes.Count / 250}.{1 + (_nodes.Count % 250)}");
-        _nodes.Add(new(id, name, state, availability, role, address, "27.5.1", labels.ToDictionary(label => label.Name, label => label.Value), cores, (4L * cores) << 30, 0, 0, 0, message) { Since = Morning.AddMinutes(-52) });
-        if (role.Length > 0)
-            _managers.Add(new(id, name, role, $"{address}:2377", role == "unreachable" ? null : 48_213 - (role == "leader" ? 0 : 2), role == "reachable" ? 0.4 : null));
+        var manager = role.Length > 0 ? Enum.Parse<ManagerRole>(role, ignoreCase: true) : ManagerRole.None;
+        var (status, memory) = (Enum.Parse<NodeState>(state, ignoreCase: true), (4L * cores) << 30);
+        var byName = labels.ToDictionary(label => label.Name, label => label.Value);
+        NodeRow node = new(id, name, status, availability, manager, address, "27.5.1", byName, cores, memory, 0, 0, 0, message);
+        _nodes.Add(node with { Since = Morning.AddMinutes(-52) });
+        long? logIndex = manager switch { ManagerRole.Unreachable => null, ManagerRole.Leader => 48_213, _ => 48_211 };
+        if (manager != ManagerRole.None)
+            _managers.Add(new(id, name, manager, $"{address}:2377", logIndex, manager == ManagerRole.Reachable ? 0.4 : null));
         return this;
     }
 
@@ -73,17 +79,26 @@ public sealed partial class SampleCluster : ClusterPicture
     {
         var id = NewId("s");
         var rows = new List<TaskRow>();
-        foreach (var (state, error, count) in odd ?? [])
+        var lacking = 0;
+        var fails = false;
+        foreach (var (stateName, error, count) in odd ?? [])
         {
+            var state = Enum.Parse<TaskState>(stateName, ignoreCase: true);
+            fails |= TaskStates.IsFailure(state);
+            lacking += TaskStates.IsFailure(state) ? 0 : count;
             // What fails is started again.
             if (TaskStates.IsFailure(state))
-                rows.Add(Task(id, name, image, 1, "ready", "", Morning.AddSeconds(-2), Place(0, 0)));
+                rows.Add(Task(id, name, image, 1, TaskState.Ready, "", Morning.AddSeconds(-2), Place(0, 0)));
             for (var i = 0; i < count; i++)
                 rows.Add(Task(id, name, image, TaskStates.IsFailure(state) ? 1 : rows.Count + 1, state, error, Morning.AddSeconds(-20 - (i * 40)), TaskStates.IsWaiting(state) ? null : Place(0, 0)));
         }
-        var running = Math.Max(0, tasks - (odd?.Where(group => !TaskStates.IsFailure(group.State)).Sum(group => group.Count) ?? 0) - (odd?.Any(group => TaskStates.IsFailure(group.State)) == true ? 1 : 0));
+        var running = Math.Max(0, tasks - lacking - (fails ? 1 : 0));
         for (var i = 0; i < running; i++)
-            rows.Add(Task(id, name, i < (updated ?? running) ? image : VersionBefore(image), tasks - running + i + 1, "running", "", Morning.AddHours(-30 - (i % 50)), Place(cpus, (long)megabytes << 20)));
+        {
+            var (version, since) = (i < (updated ?? running) ? image : VersionBefore(image), Morning.AddHours(-30 - (i % 50)));
+            var node = Place(cpus, (long)megabytes << 20);
+            rows.Add(Task(id, name, version, tasks - running + i + 1, TaskState.Running, "", since, node));
+        }
         _tasks[id] = rows;
         if (obstacles is not null)
             _obstacles[id] = obstacles;
@@ -97,7 +112,8 @@ public sealed partial class SampleCluster : ClusterPicture
 
     protected override TaskSet TasksOfService(string serviceId, bool faults) => SetOf(_tasks.GetValueOrDefault(serviceId) ?? [], faults);
 
-    protected override IEnumerable<string> RunningImages(string serviceId) => (_tasks.GetValueOrDefault(serviceId) ?? []).Where(task => task.State == "running").Select(task => task.Image);
+    protected override IEnumerable<string> RunningImages(string serviceId) =>
+        (_tasks.GetValueOrDefault(serviceId) ?? []).Where(task => task.State == TaskState.Running).Select(task => task.Image);
 
     protected override TaskSet TasksOnNode(string nodeId, bool faults) => SetOf(_tasks.Values.SelectMany(rows => rows).Where(task => task.NodeId == nodeId), faults);
 
@@ -118,11 +134,17 @@ public sealed partial class SampleCluster : ClusterPicture
 
     protected override IReadOnlyList<NodeObstacles> ObstaclesOf(string serviceId) => _obstacles.GetValueOrDefault(serviceId) ?? [];
 
-    private static TaskRow Task(string serviceId, string service, string image, int slot, string state, string error, DateTimeOffset since, NodeRow? node)
+    private static TaskRow Task(
+        string serviceId, string service, string image, int slot, TaskState state, string error, DateTimeOffset since, NodeRow? node)
     {
         var id = string.Create(CultureInfo.InvariantCulture, $"t{serviceId}{slot}x{Morning.Subtract(since).TotalSeconds:0}");
         var hasFailed = TaskStates.IsFailure(state);
-        return new(id, string.Create(CultureInfo.InvariantCulture, $"{service}.{slot}"), serviceId, service, node?.Id ?? "", node?.Name ?? "", image, state, hasFailed ? "shutdown" : "running", since, error, state == "failed" ? 1 : null, state is "running" or "failed" ? "c" + id : null)
+        var name = string.Create(CultureInfo.InvariantCulture, $"{service}.{slot}");
+        var (nodeId, nodeName) = (node?.Id ?? "", node?.Name ?? "");
+        var desired = hasFailed ? TaskState.Shutdown : TaskState.Running;
+        int? exitCode = state == TaskState.Failed ? 1 : null;
+        var container = state is TaskState.Running or TaskState.Failed ? "c" + id : null;
+        return new(id, name, serviceId, service, nodeId, nodeName, image, state, desired, since, error, exitCode, container)
         {
             Created = since.AddSeconds(hasFailed ? -30 : -6),
         };
@@ -136,7 +158,7 @@ public sealed partial class SampleCluster : ClusterPicture
         NodeRow node;
         do
             node = _nodes[_nextNode++ % _nodes.Count];
-        while (node is not { State: "ready", Availability: "active" });
+        while (!node.TakesTasks());
         var index = (_nextNode - 1) % _nodes.Count;
         return _nodes[index] = node with { ReservedCpus = node.ReservedCpus + cpus, ReservedMemory = node.ReservedMemory + memory, Tasks = node.Tasks + (cpus > 0 ? 1 : 0) };
     }
@@ -147,7 +169,7 @@ public sealed partial class SampleCluster : ClusterPicture
         return new(rows.Count, rows);
     }
 
-    private bool IsOdd(TaskRow task) => TaskStates.IsOdd(task.State, task.DesiredState == "running", task.Since, Time);
+    private bool IsOdd(TaskRow task) => TaskStates.IsOdd(task.State, task.DesiredState == TaskState.Running, task.Since, Time);
 
     private IReadOnlyList<TaskGroup> GroupsOf(List<TaskRow> tasks)
     {

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View;
 
 namespace Skep.Sample;
@@ -5,7 +6,8 @@ namespace Skep.Sample;
 /// <summary>What the made-up clusters use: the same each time, and never quite as much as is reserved.</summary>
 public sealed class SampleUsage(SampleCluster cluster) : IUsageView
 {
-    public Task<ClusterUsage> NowAsync(CancellationToken cancellation) => Task.FromResult(new ClusterUsage("", cluster.Nodes.Where(node => node.State == "ready").Select((node, i) => MinuteOf(node, i))));
+    public Task<ClusterUsage> NowAsync(CancellationToken cancellation) =>
+        Task.FromResult(new ClusterUsage("", cluster.Nodes.Where(node => node.State == NodeState.Ready).Select(MinuteOf)));
 
     public Task<UsagePast> PastAsync(UsageQuery of, CancellationToken cancellation)
     {
@@ -25,7 +27,10 @@ public sealed class SampleUsage(SampleCluster cluster) : IUsageView
     private NodeMinute MinuteOf(NodeRow node, int i)
     {
         var busy = 0.2 + (i * i % 13 / 20.0);
-        var tasks = cluster.Nodes.Count > 100 ? [] : cluster.TasksOf(new RowQuery(Node: node.Id)).Rows.Where(task => task.State == "running").Select((task, j) => new TaskUsage(task.Service, task.Id, new Usage(0.05 + (j % 5 * 0.11), 0, (60 + (j % 7 * 45)) << 20, 0))).ToList();
+        static Usage UsageOf(int j) => new(0.05 + (j % 5 * 0.11), 0, (60 + (j % 7 * 45)) << 20, 0);
+        var rows = cluster.Nodes.Count > 100 ? [] : cluster.TasksOf(new RowQuery(Node: node.Id)).Rows;
+        var tasks = rows.Where(task => task.State == TaskState.Running)
+            .Select((task, j) => new TaskUsage(task.Service, task.Id, UsageOf(j))).ToList();
         return new NodeMinute(SampleCluster.Morning, node.Id, new Usage(node.Cpus * busy, node.Cpus, node.Memory * (busy + 0.1), node.Memory), tasks);
     }
 }

@@ -86,7 +86,7 @@ public static class Scenes
             .Node("h4", labels: ("disk", "ssd")).Node("h5", labels: ("disk", "ssd")).Node("h6").Node("h7", state: "down", message: "heartbeat failure").Node("h8", availability: "drain");
         IReadOnlyList<NodeObstacles> obstacles = [.. cluster.Nodes.Select(node => new NodeObstacles(node.Name, node switch
         {
-            { State: "down" } => [NodeObstacle.Down],
+            { State: NodeState.Down } => [NodeObstacle.Down],
             { Availability: "drain" } => [NodeObstacle.Drained],
             { Name: "h4" or "h5" } => [Failing("node.labels.disk==nvme")],
             _ => [Failing("node.labels.disk==nvme"), new(ObstacleKind.Resources, "lacks 12 GB of memory")],

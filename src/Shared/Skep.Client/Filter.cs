@@ -10,7 +10,7 @@ public readonly record struct Filter(string Key, string Value)
     /// <summary>Tasks that the managers want to run.</summary>
     public static Filter DesiredRunning => new("desired-state", TaskState.Running.Name());
 
-    public static Filter Managers => new("role", "manager");
+    public static Filter Managers => new("role", SwarmRole.Manager.ToString());
 
     public static Filter SwarmScope => new("scope", "swarm");
 

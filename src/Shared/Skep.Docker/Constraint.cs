@@ -89,7 +89,7 @@ public sealed partial class Constraint
         if (KeyIs("node.ip"))
             return MatchesAddress(node.Address);
         if (KeyIs("node.role"))
-            return Compare(node.IsManager ? "manager" : "worker");
+            return Compare(SwarmRole.Of(node.IsManager).ToString());
         if (KeyIs("node.platform.os"))
             return Compare(node.Os);
         if (KeyIs("node.platform.arch"))

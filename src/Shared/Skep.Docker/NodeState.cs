@@ -1,5 +1,6 @@
 namespace Skep.Docker;
 
+[JsonConverter(typeof(NodeStateConverter))]
 public enum NodeState
 {
     /// <summary>The node has no session yet, or its state is one that this version does not know.</summary>

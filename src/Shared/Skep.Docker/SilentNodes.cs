@@ -6,9 +6,10 @@ public static class SilentNodes
     /// <summary>The start of the status message of a node that is not down yet, though it has lost its session.</summary>
     public const string MessagePrefix = "Node moved to \"unknown\" state";
 
-    public static bool Includes(string state, string message) => state == "unknown" && message.StartsWith(MessagePrefix, StringComparison.Ordinal);
+    public static bool Includes(NodeState state, string message) =>
+        state == NodeState.Unknown && message.StartsWith(MessagePrefix, StringComparison.Ordinal);
 
-    public static bool Includes(Types.Node node) => Includes(node.Status.State.Name(), node.Status.Message);
+    public static bool Includes(Types.Node node) => Includes(node.Status.State, node.Status.Message);
 
     /// <summary>At least two, and at least a quarter.</summary>
     public static bool AreMany(int silent, int total) => silent >= 2 && 4 * silent >= total;

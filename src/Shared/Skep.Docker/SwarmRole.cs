@@ -6,5 +6,7 @@ public readonly record struct SwarmRole(string? Name)
     public static readonly SwarmRole Manager = new("manager");
     public static readonly SwarmRole Worker = new("worker");
 
+    public static SwarmRole Of(bool isManager) => isManager ? Manager : Worker;
+
     public override string ToString() => Name ?? "";
 }

@@ -32,7 +32,7 @@ public abstract partial class ClusterPicture
 
     private bool IsPaused => bool.TryParse(Labels?.GetValueOrDefault("skep.paused"), out var isPaused) && isPaused;
 
-    private bool HasLeader => Managers is var managers && (managers.Count == 0 || managers.Any(manager => manager.Role == "leader"));
+    private bool HasLeader => Managers.Count == 0 || Managers.Any(manager => manager.Role == ManagerRole.Leader);
 
     public RowPage<ApplicationRow> ApplicationsOf(RowQuery query) => Page(
         ApplicationRows, query, application => application.Health != Condition.Good, RowOrder.KeyOf,

@@ -131,24 +131,33 @@ public abstract partial class ClusterPicture
     /// Whether a failed task's engine has stopped since the task was created. That is no failure of its service. Earlier
     /// crashes are forgotten too, and a crash loop shows again with its next two.
     /// </summary>
-    protected bool HasEndedWithEngine(string state, string nodeId, DateTimeOffset created) =>
+    private bool HasEndedWithEngine(TaskState state, string nodeId, DateTimeOffset created) =>
         TaskStates.IsFailure(state) && NodesById.TryGetValue(nodeId, out var node) && created < node.StartedAt;
 
     /// <summary>Gathers tasks by their service.</summary>
     /// <param name="row">See <see cref="TaskGroups{T}"/>.</param>
-    protected static IReadOnlyDictionary<string, IReadOnlyList<TaskGroup>> Gather<T>(IEnumerable<(string ServiceId, string State, string Error, DateTimeOffset Since, (long Slot, string Node) Place, T Task)> tasks, Func<T, TaskRow> row)
+    protected IReadOnlyDictionary<string, IReadOnlyList<TaskGroup>> Gather<T>(
+        IEnumerable<T> tasks, Func<T, OddTask> describe, Func<T, TaskRow> row)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(tasks);
         var groups = new Dictionary<string, TaskGroups<T>>();
-        foreach (var (serviceId, state, error, since, place, task) in tasks)
+        foreach (var task in tasks)
         {
+            var (serviceId, state, error, created, updated, slot, nodeId) = describe(task);
+            if (HasEndedWithEngine(state, nodeId, created))
+                continue;
             if (!groups.TryGetValue(serviceId, out var ofService))
                 groups[serviceId] = ofService = new(row);
-            ofService.Add(state, error, since, place, task);
+            // A waiting task changes when another node lacks something, and waits on.
+            var since = TaskStates.IsWaiting(state) ? created : updated;
+            ofService.Add(state, error, since, (slot, slot == 0 ? nodeId : ""), task);
         }
         return groups.ToDictionary(service => service.Key, service => service.Value.ToList());
     }
+
+    protected readonly record struct OddTask(
+        string ServiceId, TaskState State, string Error, DateTimeOffset Created, DateTimeOffset Updated, long Slot, string NodeId);
 
     private ServiceCase CaseOf(ServiceRow service, IReadOnlyList<TaskGroup> groups) => new(service, groups, Time)
     {
@@ -166,8 +175,8 @@ public abstract partial class ClusterPicture
 
     private Overview MakeOverview()
     {
-        var (odd, nodes) = (OddTasks, TrustedNodes);
-        long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
+        var (odd, nodes) = (OddTasks.Values.SelectMany(groups => groups), TrustedNodes);
+        long Tasks(Func<TaskState, bool> state) => odd.Where(group => state(group.State)).Sum(group => (long)group.Count);
         var unknown = HealthReport.Conditions.Where(condition => condition is { State: Condition.Unknown, Causes: [] });
         return new(
             Version,
@@ -178,7 +187,7 @@ public abstract partial class ClusterPicture
             [.. HealthReport.Problems.Take(MaxProblems)],
             HealthReport.Problems.Count,
             [.. Cases.Select(RolloutOf).OfType<Rollout>().Take(MaxProblems)],
-            new(nodes.Count, nodes.Count(node => node.State == "ready"), nodes.Count(node => node.State is "down" or "disconnected"),
+            new(nodes.Count, nodes.Count(node => node.State == NodeState.Ready), nodes.Count(node => node.IsLost()),
                 nodes.Count(node => node.Availability == "drain"), nodes.Count(node => node.Availability == "pause")),
             new(Services.Count, Services.Count(service => service.IsWhole)),
             new(Services.Sum(service => service.Wanted), Services.Sum(service => service.Running), Tasks(TaskStates.IsWaiting), Tasks(TaskStates.IsStarting)),

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Skep.Docker;
 
 namespace Skep.View;
 
@@ -25,10 +26,11 @@ public abstract partial class ClusterPicture
     public abstract IReadOnlyList<ManagerRow> Managers { get; }
 
     /// <summary>Without a leader, nobody notices that a node is lost.</summary>
-    private IReadOnlyList<NodeRow> ShownNodes => field ??= HasLeader ? Nodes : [.. Nodes.Select(node => node with { State = "unknown" })];
+    private IReadOnlyList<NodeRow> ShownNodes =>
+        field ??= HasLeader ? Nodes : [.. Nodes.Select(node => node with { State = NodeState.Unknown })];
 
-    public RowPage<NodeRow> NodesOf(RowQuery query) => Page(Only(ShownNodes, query.Node, node => node.Id), query, HasFault, RowOrder.KeyOf,
-        (filter, node) => filter.Passes([node.Name, node.State, node.Availability, node.Manager, node.Address, node.Engine, node.Id, .. node.Labels.Select(label => $"{label.Key}={label.Value}")]));
+    public RowPage<NodeRow> NodesOf(RowQuery query) =>
+        Page(ShownNodes.Where(node => query.Node.Length == 0 || node.Id == query.Node), query, HasFault, RowOrder.KeyOf, Passes);
 
     public RowPage<StackRow> StacksOf(RowQuery query) => Page(
         [.. Services.Where(service => service.Stack.Length > 0 && (query.Stack.Length == 0 || service.Stack == query.Stack)).GroupBy(service => service.Stack).OrderBy(stack => stack.Key, StringComparer.Ordinal)
@@ -62,9 +64,10 @@ public abstract partial class ClusterPicture
                 total += set.Count;
                 continue;
             }
-            foreach (var task in set.Rows.Where(task => filter.Passes(task.Name, task.Node, task.State, task.Error, task.Image, task.Id)))
+            foreach (var task in set.Rows)
             {
-                if (total++ >= skip && rows.Count < take)
+                var passes = filter.Passes(task.Name, task.Node, task.State.Name(), task.Error, task.Image, task.Id);
+                if (passes && total++ >= skip && rows.Count < take)
                     rows.Add(task);
             }
         }
@@ -127,24 +130,27 @@ public abstract partial class ClusterPicture
     }
 
     private static bool HasFault(NodeRow node) =>
-        Docker.NodeTrust.IsTrusted(node.Labels) && (node.State != "ready" || node.Manager == "unreachable");
+        NodeTrust.IsTrusted(node.Labels) && (node.State != NodeState.Ready || node.Manager == ManagerRole.Unreachable);
 
     private static NodeCell Cell(NodeRow node)
     {
         var state = node.State switch
         {
-            "ready" => node.Availability switch { "drain" => 'x', "pause" => 'p', _ => 'r' },
-            _ when !Docker.NodeTrust.IsTrusted(node.Labels) => 'o',
-            "down" => 'd',
+            NodeState.Ready => node.Availability switch { "drain" => 'x', "pause" => 'p', _ => 'r' },
+            _ when !NodeTrust.IsTrusted(node.Labels) => 'o',
+            NodeState.Down => 'd',
             _ => 'u',
         };
         var load = Math.Max(node.Cpus > 0 ? node.ReservedCpus / node.Cpus : 0, node.Memory > 0 ? (double)node.ReservedMemory / node.Memory : 0);
         return new(node.Id, node.Name, state, (int)Math.Round(100 * load), node.Tasks);
     }
 
-    private static IReadOnlyList<T> Only<T>(IReadOnlyList<T> rows, string id, Func<T, string> idOf) => id.Length == 0 ? rows : [.. rows.Where(row => idOf(row) == id)];
+    private static bool Passes(RowFilter filter, NodeRow node) => filter.Passes([
+        node.Name, node.State.Name(), node.Availability, node.Manager.Name(), node.Address, node.Engine, node.Id,
+        .. node.Labels.Select(label => $"{label.Key}={label.Value}")]);
 
-    private static RowPage<T> Page<T>(IReadOnlyList<T> rows, RowQuery query, Func<T, bool> hasFault, Func<T, string, RowKey> keyOf, Func<RowFilter, T, bool> passes)
+    private static RowPage<T> Page<T>(
+        IEnumerable<T> rows, RowQuery query, Func<T, bool> hasFault, Func<T, string, RowKey> keyOf, Func<RowFilter, T, bool> passes)
     {
         var filter = new RowFilter(query.Filter);
         var found = rows.Where(row => (!query.Faults || hasFault(row)) && (filter.IsEmpty || passes(filter, row))).ToList();

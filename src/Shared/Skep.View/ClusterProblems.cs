@@ -19,12 +19,12 @@ internal static class ClusterProblems
         if (managers.Count == 0)
             yield break;
         // While nobody leads, nobody knows which of the others answer.
-        var absent = managers.Where(manager => manager.Role is "unreachable" or "unknown").ToList();
+        var absent = managers.Where(manager => manager.Role is ManagerRole.Unreachable or ManagerRole.Unknown).ToList();
         var lost = absent.ConvertAll(manager => manager.Name);
-        var worker = nodes.FirstOrDefault(node => node is { Manager: "", State: "ready", Availability: "active" });
+        var worker = nodes.FirstOrDefault(node => node.Manager == ManagerRole.None && node.TakesTasks());
         var promote = Run.AsAdmin($"docker node promote {worker?.Name ?? "NODE"}");
         var margin = managers.Count - lost.Count - ((managers.Count / 2) + 1);
-        if (!managers.Any(manager => manager.Role == "leader"))
+        if (!managers.Any(manager => manager.Role == ManagerRole.Leader))
         {
             // This manager may be the one that is cut off, so it must not advise a new cluster.
             yield return new(Cause.NoLeader, Severity.Critical, Subject.Managers,
@@ -59,7 +59,7 @@ internal static class ClusterProblems
 
     public static IEnumerable<Problem> Of(IReadOnlyList<NodeRow> nodes, DateTimeOffset now)
     {
-        var lost = nodes.Where(node => node.State is "down" or "disconnected" && !(now - node.Since < Patience)).ToList();
+        var lost = nodes.Where(node => node.IsLost() && !(now - node.Since < Patience)).ToList();
         if (lost.Count > MaxNodes)
         {
             return [new(Cause.NodeDown, Severity.Critical, Subject.Nodes, string.Create(CultureInfo.InvariantCulture,
@@ -69,7 +69,7 @@ internal static class ClusterProblems
                 Since: lost.Min(node => node.Since))];
         }
         // Managers that are lost have been told of already.
-        return lost.Where(node => node.Manager != "unreachable")
+        return lost.Where(node => node.Manager != ManagerRole.Unreachable)
             .Select(node => new Problem(Cause.NodeDown, Severity.Warning, Subject.Of(node),
             $"{node.Name} is down{(node.Message.Length > 0 ? $": {node.Message}" : "")}.",
             Remedy.Of($"check that the host and Docker are running")
@@ -82,7 +82,7 @@ internal static class ClusterProblems
     public static IEnumerable<Problem> PausedEvictions(IReadOnlyList<NodeRow> nodes)
     {
         var silent = nodes.Where(node => SilentNodes.Includes(node.State, node.Message)).ToList();
-        var total = nodes.Count(node => node.State != "down");
+        var total = nodes.Count(node => node.State != NodeState.Down);
         if (!SilentNodes.AreMany(silent.Count, total))
             yield break;
         yield return new(Cause.EvictionsPaused, SilentNodes.AreMost(silent.Count, total)
@@ -105,7 +105,7 @@ internal static class ClusterProblems
         {
             yield return new(Cause.NoActiveNode, Severity.Critical, Subject.Nodes,
                 "No node can run new tasks: all are drained or paused.",
-                Run.UpdateNode(CommandName(nodes, nodes.FirstOrDefault(node => node.State == "ready") ?? nodes[0]),
+                Run.UpdateNode(CommandName(nodes, nodes.FirstOrDefault(node => node.State == NodeState.Ready) ?? nodes[0]),
                     "--availability active"));
         }
     }
@@ -122,10 +122,10 @@ internal static class ClusterProblems
     /// <returns>A sentence, and the beginning of the advice; both empty unless an unreachable manager's engine has another address.</returns>
     private static (string Text, string Remedy) NewAddress(IReadOnlyList<ManagerRow> managers, IReadOnlyList<NodeRow> nodes) => (
         from manager in managers
-        where manager.Role == "unreachable"
+        where manager.Role == ManagerRole.Unreachable
         join node in nodes on manager.NodeId equals node.Id
         let known = IPEndPoint.TryParse(manager.Address, out var endpoint) ? endpoint.Address : null
-        where node.State == "ready" && known is not null && IPAddress.TryParse(node.Address, out var seen)
+        where node.State == NodeState.Ready && known is not null && IPAddress.TryParse(node.Address, out var seen)
             && !seen.Equals(known) && !IPAddress.IsLoopback(seen) && !seen.Equals(IPAddress.Any)
         select ($" {node.Name} joined with the address {known}, but its engine connects from {node.Address}.",
             $"nodes cannot change their addresses, so if {node.Name} has lost {known}, give it back. Otherwise ")).FirstOrDefault(("", ""));
@@ -140,6 +140,6 @@ internal static class ClusterProblems
     private static RemedyCommand Removal(IReadOnlyList<NodeRow> nodes, NodeRow node)
     {
         var name = CommandName(nodes, node);
-        return Run.AsAdmin($"{(node.Manager.Length > 0 ? $"docker node demote {name} && " : "")}docker node rm --force {name}");
+        return Run.AsAdmin($"{(node.Manager != ManagerRole.None ? $"docker node demote {name} && " : "")}docker node rm --force {name}");
     }
 }

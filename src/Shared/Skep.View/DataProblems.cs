@@ -85,7 +85,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     {
         if (WriterOf(serviceId) is not var (service, volumes))
             return null;
-        var crowded = tasks.Where(task => task is { State: "running", DesiredState: "running" })
+        var crowded = tasks.Where(task => task.IsServing())
             .GroupBy(task => task.NodeId).Where(onNode => onNode.Count() > 1).Select(onNode => onNode.First().Node).ToList();
         return crowded.Count == 0 ? null : TwoWriters(service,
             $"Several tasks of {service.Name} write to {volumes} on {ServiceProblems.Names(crowded)}.", Run.Scale(service.Name, 1));
@@ -113,9 +113,9 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
         var (node, saved) = (NodeOf(service),
             service.Volumes.Except(service.Shared).Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
         // A node that nobody knows may be a slip of the pen.
-        if (saved.Count == 0 || (node is null ? saved.Contains(null) : node.State != "down"))
+        if (saved.Count == 0 || (node is null ? saved.Contains(null) : node.State != NodeState.Down))
             return null;
-        if (node is not null && _nodes.Value[node.Name].Any(other => other.State == "ready"))
+        if (node is not null && _nodes.Value[node.Name].Any(other => other.State == NodeState.Ready))
         {
             return new(Cause.DataNodeRejoined, Severity.Critical, Subject.Service(service.Id, service.Name),
                 $"{service.Name} cannot start: its data is on {node.Name}, which has rejoined the cluster under a new node ID.",
@@ -202,7 +202,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     };
 
     private NodeRow? NodeOf(DataService service) =>
-        NodeConstraint.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
+        NodeConstraint.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == NodeState.Down) : null;
 
     private string Age(DateTimeOffset? time) => ServiceProblems.Ago(now - time!.Value);
 

@@ -15,12 +15,13 @@ internal static class EndedTasks
         if (service.IsJob || (service.IsWhole && service.Mode != "global"))
             return null;
         // A task that will be started again has a successor already.
-        var ended = tasks.DistinctBy(task => task.Name).Where(task => task.State is "failed" or "rejected" or "complete" or "shutdown" or "orphaned" && task.DesiredState is "shutdown").ToList();
+        var ended = tasks.DistinctBy(task => task.Name)
+            .Where(task => task is { State: >= TaskState.Complete and not TaskState.Remove, DesiredState: TaskState.Shutdown }).ToList();
         // It wants no task on a node that has left, or that no longer meets its constraints.
         if (service.Mode == "global" && ended.Count > 0)
         {
-            var gone = about.Nodes.Where(node => node is not { State: "ready", Availability: "active" }).Select(node => node.Id).ToHashSet();
-            ended.RemoveAll(task => task.State is "shutdown" or "orphaned" || gone.Contains(task.NodeId));
+            var gone = about.Nodes.Where(node => !node.TakesTasks()).Select(node => node.Id).ToHashSet();
+            ended.RemoveAll(task => task.State is TaskState.Shutdown or TaskState.Orphaned || gone.Contains(task.NodeId));
         }
         if (ended.Count == 0)
             return null;
@@ -29,7 +30,7 @@ internal static class EndedTasks
             return Evicted(about, last);
         var (cause, why, remedy) = last.Error.Length > 0
             ? FailureCause.Of(about, last)
-            : new(Cause.TaskEnded, last.State == "complete"
+            : new(Cause.TaskEnded, last.State == TaskState.Complete
                 ? "it completed successfully"
                 : "its node was drained or lost", Remedy.None);
         var who = ended.Count == 1 ? $"{ServiceProblems.Called(last)} exited" : string.Create(CultureInfo.InvariantCulture,

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View.Health;
 
 namespace Skep.View;
@@ -50,7 +51,7 @@ internal static class FailedTasks
     private static Problem Report(ServiceCase about, TaskGroup group, FailureCause cause)
     {
         var (service, task) = (about.Service, group.Newest);
-        var isRefused = task.State == "rejected" || Docker.TaskErrors.Parse(group.Error).IsStartFailure;
+        var isRefused = task.State == TaskState.Rejected || Docker.TaskErrors.Parse(group.Error).IsStartFailure;
         var which = ServiceProblems.Called(task) is var name && name == task.Name && task.Node.Length > 0
             ? $"{name} on {task.Node}"
             : name;

@@ -64,10 +64,10 @@ public sealed record ServiceCounts(int Total, int Whole);
 public sealed record TaskCounts(long Wanted, long Running, long Waiting, long Starting);
 
 /// <summary>A manager of the cluster.</summary>
-/// <param name="Role">leader, reachable or unreachable.</param>
 /// <param name="LogIndex">How far its log has come; null where it is not known.</param>
 /// <param name="RoundTripMs">How long it takes to answer the leader; null where it is not known, and for the leader.</param>
-public sealed record ManagerRow(string NodeId, string Name, string Role, string Address, long? LogIndex = null, double? RoundTripMs = null);
+public sealed record ManagerRow(
+    string NodeId, string Name, ManagerRole Role, string Address, long? LogIndex = null, double? RoundTripMs = null);
 
 /// <summary>A group of nodes on the map.</summary>
 /// <param name="Name">The value of the label that the map is grouped by; empty for nodes without it.</param>

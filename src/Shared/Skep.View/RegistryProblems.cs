@@ -46,7 +46,7 @@ public static class RegistryProblems
     /// <returns>Null for other services, and if no replica is starting.</returns>
     internal static Problem? Copying(ServiceCase about, List<TaskGroup> groups)
     {
-        if (about.Service.Name != BuiltInRegistry.Service || groups.Find(group => group.State == "starting") is not { } starting)
+        if (about.Service.Name != BuiltInRegistry.Service || groups.Find(group => group.State == TaskState.Starting) is not { } starting)
             return null;
         var who = $"The built-in registry on {starting.Newest.Node}";
         return about.Service.Running > 0

@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.View;
 
 /// <summary>What decides the place of a row: first the text, and then the number.</summary>
@@ -29,11 +31,11 @@ public sealed class RowOrder(string text)
     internal static RowKey KeyOf(NodeRow node, string column) => column switch
     {
         Name => new(node.Name),
-        "state" => new($"{node.State} {node.Availability}"),
+        "state" => new($"{node.State.Name()} {node.Availability}"),
         "tasks" => RowKey.Of(node.Tasks),
         "cpus" => RowKey.Of(node.ReservedCpus, node.Cpus),
         "memory" => RowKey.Of(node.ReservedMemory, node.Memory),
-        "manager" => new(node.Manager),
+        "manager" => new(node.Manager.Name()),
         "engine" => new(node.Engine),
         _ => default,
     };
@@ -70,7 +72,7 @@ public sealed class RowOrder(string text)
     internal static RowKey KeyOf(TaskRow task, string column) => column switch
     {
         Name => new(task.Service, int.TryParse(task.Name.AsSpan(task.Name.LastIndexOf('.') + 1), out var slot) ? slot : 0),
-        "state" => new(task.State),
+        "state" => new(task.State.Name()),
         "since" => RowKey.Of(-task.Since.UtcTicks),
         "node" => new(task.Node),
         "image" => new(task.Image),

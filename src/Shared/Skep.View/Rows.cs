@@ -1,12 +1,11 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using Skep.Docker;
 
 namespace Skep.View;
 
 /// <summary>A node as people are shown it.</summary>
-/// <param name="State">ready, down, unknown or disconnected.</param>
 /// <param name="Availability">active, pause or drain.</param>
-/// <param name="Manager">leader, reachable or unreachable; empty for a worker.</param>
 /// <param name="Labels">The node's labels, and those of its engine with "engine." in front.</param>
 /// <param name="Cpus">Cores that its engine has.</param>
 /// <param name="Memory">Bytes that its engine has.</param>
@@ -17,9 +16,9 @@ namespace Skep.View;
 public sealed record NodeRow(
     string Id,
     string Name,
-    string State,
+    NodeState State,
     string Availability,
-    string Manager,
+    ManagerRole Manager,
     string Address,
     string Engine,
     IReadOnlyDictionary<string, string> Labels,
@@ -39,6 +38,10 @@ public sealed record NodeRow(
     /// <summary>When its engine first registered after its last start; null if that is not known.</summary>
     [JsonIgnore]
     public DateTimeOffset? StartedAt { get; init; }
+
+    public bool TakesTasks() => State == NodeState.Ready && Availability == "active";
+
+    public bool IsLost() => State is NodeState.Down or NodeState.Disconnected;
 
     /// <summary>Makes <see cref="Labels"/>. Pictures of thousands of nodes are made many times a minute, so it copies only what it must.</summary>
     public static IReadOnlyDictionary<string, string> LabelsOf(IReadOnlyDictionary<string, string>? ofNode, IReadOnlyDictionary<string, string>? ofEngine)
@@ -96,7 +99,7 @@ public sealed record ServiceRow(
 
     /// <summary>Its stack, or else its own name. Empty for Skep's own services and for those of skep run.</summary>
     public string Application => (Stack.Length > 0 ? Stack : Name) is var name
-        && !name.StartsWith("skep-", StringComparison.Ordinal) && !Labels.ContainsKey(Docker.RecordLabels.RunProject) ? name : "";
+        && !name.StartsWith("skep-", StringComparison.Ordinal) && !Labels.ContainsKey(RecordLabels.RunProject) ? name : "";
 
     /// <returns>The entry of <see cref="Ports"/> with that published port; null if there is none.</returns>
     public PublishedPort? Publishing(long port) => Ports.FirstOrDefault(one => one.Published == port);
@@ -143,8 +146,6 @@ public sealed record StackRow(string Name, int Services, int Whole, long Running
 /// <summary>A task as people are shown it.</summary>
 /// <param name="Name">Like web.2, or web.NODEID for a global service.</param>
 /// <param name="Node">The node's name; empty while it has none.</param>
-/// <param name="State">Its state, in stock's words: running, pending, failed …</param>
-/// <param name="DesiredState">running, shutdown …</param>
 /// <param name="Since">When it reached its state.</param>
 /// <param name="Error">Why it waits or has failed; empty if there is nothing to say.</param>
 public sealed record TaskRow(
@@ -155,8 +156,8 @@ public sealed record TaskRow(
     string NodeId,
     string Node,
     string Image,
-    string State,
-    string DesiredState,
+    TaskState State,
+    TaskState DesiredState,
     DateTimeOffset Since,
     string Error,
     int? ExitCode,
@@ -166,6 +167,12 @@ public sealed record TaskRow(
 
     /// <summary>What it uses; null where that is not known.</summary>
     public Usage? Used { get; init; }
+
+    /// <summary>Whether it runs, and is meant to go on running.</summary>
+    public bool IsServing() => State == TaskState.Running && DesiredState == TaskState.Running;
+
+    /// <summary>Whether the managers have told it to stop.</summary>
+    public bool IsGivenUp() => DesiredState is TaskState.Shutdown or TaskState.Remove;
 }
 
 /// <summary>A swarm network with its addresses.</summary>

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View.Health;
 
 namespace Skep.View;
@@ -57,11 +58,7 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     }
 
     private HashSet<string> NodesOf(ServiceRow service) =>
-    [
-        .. from task in TasksOf(service.Id)
-           where task.State is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running"
-           select task.Node,
-    ];
+        [.. TasksOf(service.Id).Where(task => task.State is >= TaskState.Assigned and <= TaskState.Running).Select(task => task.Node)];
 
     /// <summary>Publishes one of its ports as the next one that no service has.</summary>
     internal Remedy AnotherPort(int port)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.View.Health;
 
 namespace Skep.View;
@@ -42,10 +43,10 @@ public static class ServiceProblems
     public static IEnumerable<Problem> OnSilentNodes(ServiceCase about)
     {
         ArgumentNullException.ThrowIfNull(about);
-        var silent = about.Nodes.Where(node => Docker.SilentNodes.Includes(node.State, node.Message)).Select(node => node.Id).ToHashSet();
+        var silent = about.Nodes.Where(node => SilentNodes.Includes(node.State, node.Message)).Select(node => node.Id).ToHashSet();
         if (silent.Count == 0)
             yield break;
-        var nodes = about.Tasks().Where(task => task is { State: "running", DesiredState: "running" } && silent.Contains(task.NodeId))
+        var nodes = about.Tasks().Where(task => task.IsServing() && silent.Contains(task.NodeId))
             .Select(task => task.Node).ToHashSet();
         if (nodes.Count > 0)
         {
@@ -83,8 +84,8 @@ public static class ServiceProblems
     {
         ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(task);
-        var runs = task.State == "running";
-        return Status(service, runs, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State}")}.");
+        var runs = task.State == TaskState.Running;
+        return Status(service, runs, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State.Name()}")}.");
     }
 
     internal static string NoTaskYet(ServiceRow service) => $"{service.Name} has no running task yet. See: skep why {service.Name}";
@@ -122,20 +123,20 @@ public static class ServiceProblems
         var who = group.Count == 1 ? $"{Called(group.Newest)} is" : string.Create(CultureInfo.InvariantCulture, $"{group.Count} tasks of {about.Service.Name} are");
         var why = group.State switch
         {
-            "preparing" =>
+            TaskState.Preparing =>
                 $" {(group.Newest.Node.Length > 0 ? group.Newest.Node : "The node")} is pulling the image or setting "
                 + $"up networks.",
-            "starting" when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
+            TaskState.Starting when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
             _ => "",
         };
         var rollback = about.Service.Update == "updating" && RollbackAdvice.ForTasks(about) is { } undo
             ? Remedy.Of($"{undo} ends the update")
             : Remedy.None;
-        var first = group.State == "starting"
+        var first = group.State == TaskState.Starting
             ? Remedy.Of($"check the logs: {Run.LastLogs(group.Newest.Id)}")
             : ForStuckTask(group.Newest.Node);
         var remedy = Remedy.If(about.Now - group.Began >= UsualStart, first.Then(rollback));
-        return about.Problem(Cause.SlowStart, $"{who} {group.State}.{why}", remedy, group.Began) with { Nodes = group.OnlyNode };
+        return about.Problem(Cause.SlowStart, $"{who} {group.State.Name()}.{why}", remedy, group.Began) with { Nodes = group.OnlyNode };
     }
 
     internal static Remedy ForStuckTask(string node) => Remedy

@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.View;
 
 /// <summary>Tasks of one service that wait, start or have failed for the same reason.</summary>
@@ -5,7 +7,7 @@ namespace Skep.View;
 /// <param name="Began">When the first of them came into this state. Managers forget old failures.</param>
 /// <param name="Places">How many slots or nodes are concerned.</param>
 /// <param name="Repeats">How often it has happened in one place.</param>
-public sealed record TaskGroup(string State, string Error, int Count, TaskRow Newest, DateTimeOffset Began, int Places, int Repeats)
+public sealed record TaskGroup(TaskState State, string Error, int Count, TaskRow Newest, DateTimeOffset Began, int Places, int Repeats)
 {
     /// <summary>What the errors have in common.</summary>
     public string CommonError { get; init; } = Error;
@@ -15,7 +17,7 @@ public sealed record TaskGroup(string State, string Error, int Count, TaskRow Ne
 
     /// <summary>The name of the network whose addresses they wait for; null for other errors.</summary>
     public string? FullNetwork =>
-        Docker.TaskErrors.Parse(Error) is { Kind: Docker.TaskError.NoFreeAddress } error ? error.Detail : null;
+        TaskErrors.Parse(Error) is { Kind: TaskError.NoFreeAddress } error ? error.Detail : null;
 }
 
 /// <summary>Gathers the tasks of one service that do not simply run, so that one sentence tells of a thousand.</summary>
@@ -26,10 +28,10 @@ public sealed class TaskGroups<T>(Func<T, TaskRow> row)
     /// <summary>More causes at once help nobody.</summary>
     private const int MaxGroups = 10;
 
-    private readonly Dictionary<(string State, string Cause), Group> _groups = [];
+    private readonly Dictionary<(TaskState State, string Cause), Group> _groups = [];
 
     /// <param name="place">The task's slot, or its node in a global service.</param>
-    public void Add(string state, string error, DateTimeOffset since, (long Slot, string Node) place, T task)
+    public void Add(TaskState state, string error, DateTimeOffset since, (long Slot, string Node) place, T task)
     {
         var key = (state, ErrorText.WithoutIds(error));
         if (!_groups.TryGetValue(key, out var group))
@@ -51,15 +53,16 @@ public sealed class TaskGroups<T>(Func<T, TaskRow> row)
     /// <summary>In an order that does not change with the number of tasks.</summary>
     public IReadOnlyList<TaskGroup> ToList() =>
     [
-        .. _groups.OrderBy(group => group.Key.Cause, StringComparer.Ordinal).ThenBy(group => group.Key.State, StringComparer.Ordinal).Select(found =>
-        {
-            var group = found.Value;
-            var places = group.Places.Count;
-            return new TaskGroup(found.Key.State, group.Error, group.Count, row(group.Newest), group.Began, places > 0
-                ? places
-                : group.Count, places > 0 ? group.Places.Values.Max() : 1) { CommonError = found.Key.Cause };
-        }),
+        .. _groups.OrderBy(group => group.Key.Cause, StringComparer.Ordinal)
+            .ThenBy(group => group.Key.State.Name(), StringComparer.Ordinal)
+            .Select(group => Summarize(group.Key.State, group.Key.Cause, group.Value)),
     ];
+
+    private TaskGroup Summarize(TaskState state, string cause, Group group)
+    {
+        var (places, repeats) = group.Places.Count > 0 ? (group.Places.Count, group.Places.Values.Max()) : (group.Count, 1);
+        return new(state, group.Error, group.Count, row(group.Newest), group.Began, places, repeats) { CommonError = cause };
+    }
 
     private sealed class Group(T task)
     {
@@ -84,12 +87,12 @@ public static class TaskStates
     public static readonly TimeSpan Recent = TimeSpan.FromHours(1);
 
     /// <summary>True for a task that is to run and waits or starts, and for one that failed a short time ago.</summary>
-    public static bool IsOdd(string state, bool isWanted, DateTimeOffset since, DateTimeOffset now) =>
+    public static bool IsOdd(TaskState state, bool isWanted, DateTimeOffset since, DateTimeOffset now) =>
         IsFailure(state) ? now - since < Recent : isWanted && (IsWaiting(state) || IsStarting(state));
 
-    public static bool IsFailure(string state) => state is "failed" or "rejected";
+    public static bool IsFailure(TaskState state) => state is TaskState.Failed or TaskState.Rejected;
 
-    public static bool IsWaiting(string state) => state is "new" or "pending";
+    public static bool IsWaiting(TaskState state) => state is TaskState.New or TaskState.Pending;
 
-    public static bool IsStarting(string state) => state is "assigned" or "accepted" or "preparing" or "ready" or "starting";
+    public static bool IsStarting(TaskState state) => state is >= TaskState.Assigned and <= TaskState.Starting;
 }

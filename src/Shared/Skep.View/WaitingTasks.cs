@@ -38,7 +38,7 @@ internal static class WaitingTasks
         var who = count == 1
             ? $"{ServiceProblems.Called(groups[0].Newest)} is waiting for a node"
             : $"{count} tasks of {about.Service.Name} are waiting for a node";
-        var nodes = groups.All(group => group.State == "new") ? [] : about.Obstacles();
+        var nodes = groups.All(group => group.State == TaskState.New) ? [] : about.Obstacles();
         if (nodes.Count == 0 || nodes.Any(node => node.Obstacles.Count == 0))
             return about.Problem(Cause.NoSuitableNode, $"{who}{(error.Length > 0 ? $": {error}" : "")}.", Remedy.None, began);
         var holders = nodes.SelectMany(node => node.Obstacles).Where(obstacle => obstacle.Kind == ObstacleKind.HostPort)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.View;
 
 namespace Skep.Cli.Top;
@@ -44,19 +45,11 @@ internal sealed record TopList(string Title, IReadOnlyList<string> Names, IReadO
 
     public static readonly TopList Nodes = new("Nodes", ["nodes", "node", "no", "n"],
         [new("NAME", 24, IsMarked: true), new("STATE", 12, IsMarked: true), new("AVAILABILITY", 12), new("MANAGER", 11), new("TASKS", 6, IsNumber: true), new("CPU", 5, IsNumber: true), new("RESERVED", 8, IsNumber: true), new("MEMORY", 6, IsNumber: true), new("RESERVED", 8, IsNumber: true), new("ENGINE", 10), new("ADDRESS", 0)],
-        async (view, query, _, cancellation) => Page(await view.NodesAsync(query, cancellation), node => new TopRow(
-            node.Name,
-            node.State != "ready" ? Tone.Critical : node.Manager == "unreachable" ? Tone.Warning : node.Availability != "active" ? Tone.Faint : Tone.Plain,
-            [node.Name, node.State, node.Availability, node.Manager, Number(node.Tasks), Share(node.Used?.Cores ?? 0, node.Used?.CoresLimit ?? 0), Share(node.ReservedCpus, node.Cpus), Share(node.Used?.Memory ?? 0, node.Used?.MemoryLimit ?? 0), Share(node.ReservedMemory, node.Memory), node.Engine, node.Address],
-            NodeId: node.Id)));
+        async (view, query, _, cancellation) => Page(await view.NodesAsync(query, cancellation), RowOf));
 
     public static readonly TopList Tasks = new("Tasks", ["tasks", "task", "ps", "t"],
         [new("NAME", 28, IsMarked: true), new("NODE", 20), new("STATE", 10, IsMarked: true), new("SINCE", 6, IsNumber: true), new("CPU, MEMORY, IMAGE; OR ERROR", 0)],
-        async (view, query, now, cancellation) => Page(await view.TasksAsync(query, cancellation), task => new TopRow(
-            task.Name,
-            TaskStates.IsFailure(task.State) ? Tone.Critical : task.State == "running" ? Tone.Plain : task.DesiredState is "shutdown" or "remove" || task.State == "complete" ? Tone.Faint : Tone.Warning,
-            [task.NodeId.Length > 0 && task.Name.EndsWith(task.NodeId, StringComparison.Ordinal) ? task.Service : task.Name, task.Node, task.State, Ago(now - task.Since), task.Error.Length > 0 ? task.Error : $"{(task.Used is null ? "" : $"{Cores(task.Used),5}  {Memory(task.Used),7}  ")}{ImageName.Short(task.Image)}"],
-            task.ServiceId, task.NodeId, task)));
+        async (view, query, now, cancellation) => Page(await view.TasksAsync(query, cancellation), task => RowOf(task, now)));
 
     public static readonly TopList Networks = new("Networks", ["networks", "network", "net"],
         [new("NAME", 28, IsMarked: true), new("DRIVER", 10), new("SUBNET", 20), new("USED", 8, IsNumber: true), new("FREE", 8, IsNumber: true, IsMarked: true), new("", 0)],
@@ -66,6 +59,28 @@ internal sealed record TopList(string Title, IReadOnlyList<string> Names, IReadO
             [network.Name, network.Driver, network.Subnet, network.Size > 0 ? Number(network.Used) : "", network.Size > 0 ? Number(Math.Max(0, network.Size - network.Used)) : "", network.IsIngress ? "published ports" : ""])));
 
     public static readonly IReadOnlyList<TopList> All = [Services, Nodes, Tasks, Networks];
+
+    private static TopRow RowOf(NodeRow node)
+    {
+        var tone = node.State != NodeState.Ready ? Tone.Critical
+            : node.Manager == ManagerRole.Unreachable ? Tone.Warning
+            : node.TakesTasks() ? Tone.Plain : Tone.Faint;
+        string[] cpu = [Share(node.Used?.Cores ?? 0, node.Used?.CoresLimit ?? 0), Share(node.ReservedCpus, node.Cpus)];
+        string[] memory = [Share(node.Used?.Memory ?? 0, node.Used?.MemoryLimit ?? 0), Share(node.ReservedMemory, node.Memory)];
+        string[] state = [node.State.Name(), node.Availability, node.Manager.Name(), Number(node.Tasks)];
+        return new(node.Name, tone, [node.Name, .. state, .. cpu, .. memory, node.Engine, node.Address], NodeId: node.Id);
+    }
+
+    private static TopRow RowOf(TaskRow task, DateTimeOffset now)
+    {
+        var tone = TaskStates.IsFailure(task.State) ? Tone.Critical
+            : task.State == TaskState.Running ? Tone.Plain
+            : task.IsGivenUp() || task.State == TaskState.Complete ? Tone.Faint : Tone.Warning;
+        var name = task.NodeId.Length > 0 && task.Name.EndsWith(task.NodeId, StringComparison.Ordinal) ? task.Service : task.Name;
+        var usage = task.Used is null ? "" : $"{Cores(task.Used),5}  {Memory(task.Used),7}  ";
+        var detail = task.Error.Length > 0 ? task.Error : usage + ImageName.Short(task.Image);
+        return new(task.Name, tone, [name, task.Node, task.State.Name(), Ago(now - task.Since), detail], task.ServiceId, task.NodeId, task);
+    }
 
     private static RowPage<TopRow> Page<T>(RowPage<T> page, Func<T, TopRow> row) => new(page.Total, [.. page.Rows.Select(row)]);
 

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Skep.Client;
 using Skep.Dashboard;
+using Skep.Docker;
 using Skep.Operations.Containers;
 using Skep.View;
 using Skep.View.Health;
@@ -171,10 +172,15 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
         if (row.ServiceId.Length == 0)
         {
             var node = (await view.NodesAsync(new RowQuery(Node: row.NodeId), CancellationToken.None)).Rows.Single();
-            foreach (var (name, value) in new[] { ("State", $"{node.State}{(node.Message.Length > 0 ? $": {node.Message}" : "")}"), ("Availability", node.Availability), ("Manager", node.Manager), ("Address", node.Address), ("Engine", node.Engine), ("Tasks", $"{node.Tasks}"), ("Id", node.Id) })
+            var state = node.State.Name() + (node.Message.Length > 0 ? $": {node.Message}" : "");
+            (string, string)[] fields =
+            [
+                ("State", state), ("Availability", node.Availability), ("Manager", node.Manager.Name()),
+                ("Address", node.Address), ("Engine", node.Engine), ("Tasks", $"{node.Tasks}"), ("Id", node.Id),
+                .. node.Labels.OrderBy(label => label.Key, StringComparer.Ordinal).Select(label => ("Label", $"{label.Key}={label.Value}")),
+            ];
+            foreach (var (name, value) in fields)
                 place.Add($"{name,-14}{value}", Tone.Plain);
-            foreach (var (name, value) in node.Labels.OrderBy(label => label.Key, StringComparer.Ordinal))
-                place.Add($"{"Label",-14}{name}={value}", Tone.Plain);
             return place;
         }
         foreach (var problem in await view.WhyAsync(row.ServiceId, row.Task?.Name ?? "", CancellationToken.None))

@@ -6,12 +6,12 @@ namespace Skep.Operations.Containers;
 /// <param name="Name">The name in docker service ps, such as web.2. For a global service it ends with the node's id.</param>
 /// <param name="ContainerId">Null until there is a container.</param>
 /// <param name="Error">Why it failed or waits; empty when all is well.</param>
-public sealed record ServiceTask(string Id, string Name, string NodeId, string State, string? ContainerId, string Error,
+public sealed record ServiceTask(string Id, string Name, string NodeId, TaskState State, string? ContainerId, string Error,
     DateTimeOffset Created)
 {
-    public bool IsRunning => State == "running" && ContainerId is not null;
+    public bool IsRunning => State == TaskState.Running && ContainerId is not null;
 
-    public bool HasEnded { get; init; }
+    public bool HasEnded => State >= TaskState.Complete;
 
     /// <summary>Null unless it has failed.</summary>
     public DateTimeOffset? Failed { get; init; }
@@ -21,12 +21,11 @@ public sealed record ServiceTask(string Id, string Name, string NodeId, string S
         task.ID,
         task.NameIn(service),
         task.NodeID,
-        task.Status.State.Name(),
+        task.Status.State,
         task.Status.ContainerStatus?.ContainerID is { Length: > 0 } container ? container : null,
         task.Status.Err,
         task.CreatedAt?.ToDateTimeOffset() ?? default)
     {
-        HasEnded = task.HasEnded(),
         Failed = task.HasFailed() ? task.Status.Timestamp?.ToDateTimeOffset() : null,
     };
 

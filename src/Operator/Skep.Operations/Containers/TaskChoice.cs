@@ -1,4 +1,5 @@
 using Skep.Client;
+using Skep.Docker;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 
@@ -114,7 +115,7 @@ public sealed record TaskChoice(string Name, string ServiceId, string ServiceNam
         // The newest task of a failing service has often just been created. An older one says why the service fails.
         var error = Tasks.Select(task => task.Error).FirstOrDefault(error => error.Length > 0);
         return $"{Name} is not running: its newest task is "
-            + $"{Tasks[0].State}{(error is null ? "" : $", and the last error was '{error}'")}. See: skep why "
+            + $"{Tasks[0].State.Name()}{(error is null ? "" : $", and the last error was '{error}'")}. See: skep why "
             + $"{ServiceName}";
     }
 

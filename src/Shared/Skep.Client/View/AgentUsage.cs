@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Client.Objects;
+using Skep.Docker;
 using Skep.View;
 
 namespace Skep.Client.View;
@@ -56,7 +57,8 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         if ((await NowAsync(cancellation)).Missing is { Length: > 0 } missing)
             return new UsagePast(missing, 0, []);
         var tasks = of.Node.Length > 0 ? [] : (await view.TasksAsync(new RowQuery(of.Task, of.Service), cancellation)).Rows;
-        var nodes = of.Node.Length > 0 ? [of.Node] : tasks.Where(task => task.NodeId.Length > 0).OrderBy(task => task.State != "running").Select(task => task.NodeId).Distinct().Take(MostNodes).ToList();
+        var placed = tasks.Where(task => task.NodeId.Length > 0).OrderBy(task => task.State != TaskState.Running);
+        var nodes = of.Node.Length > 0 ? [of.Node] : placed.Select(task => task.NodeId).Distinct().Take(MostNodes).ToList();
         if (nodes.Count == 0)
             return new UsagePast("", 0, []);
         var agents = await api.Tasks.ListAsync(cancellation,

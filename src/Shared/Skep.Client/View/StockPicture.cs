@@ -29,11 +29,7 @@ internal sealed class StockPicture : ClusterPicture
         Services = [.. lists.Services.Select(Row).OrderBy(service => service.Name, StringComparer.Ordinal)];
         Networks = [.. Rows(lists).OrderBy(network => network.Name, StringComparer.Ordinal)];
         Managers = [.. MakeManagers().OrderBy(manager => manager.Name, StringComparer.Ordinal)];
-        OddTasks = Gather(lists.Tasks.Where(task => task.ServiceID.Length > 0 && IsOdd(task))
-            .Where(task => !HasEndedWithEngine(task.Status.State.Name(), task.NodeID, TimeOf(task.CreatedAt)))
-            .Select(task => (task.ServiceID, task.Status.State.Name(), ErrorOf(task),
-            TimeOf(task.Status.State is TaskState.New or TaskState.Pending ? task.CreatedAt : task.Status.Timestamp),
-            (task.Slot, task.Slot == 0 ? task.NodeID : ""), task)), Row);
+        OddTasks = Gather(lists.Tasks.Where(task => task.ServiceID.Length > 0 && IsOdd(task)), Describe, Row);
         var newest = lists.Nodes.Select(node => node.Version).Concat(lists.Services.Select(service => service.Version)).Concat(lists.Tasks.Select(task => task.Version))
             .Concat(lists.Configs.Concat(lists.Records).Select(config => config.Version)).Max(version => (ulong?)version.Index) ?? 0;
         // What is removed takes its version with it.
@@ -130,22 +126,23 @@ internal sealed class StockPicture : ClusterPicture
     }
 
     private bool IsOdd(Types.Task task) =>
-        TaskStates.IsOdd(task.Status.State.Name(), task.IsWanted(), TimeOf(task.Status.Timestamp), Time);
+        TaskStates.IsOdd(task.Status.State, task.IsWanted(), TimeOf(task.Status.Timestamp), Time);
 
-    private IEnumerable<ManagerRow> MakeManagers()
-    {
-        if (_silence.Length > 0)
-            return (_lists.Swarm.RemoteManagers ?? []).Select(peer => new ManagerRow(peer.NodeID, _nodeNames.GetValueOrDefault(peer.NodeID, peer.Addr), "reachable", peer.Addr));
-        return _lists.Nodes.Where(node => node.ManagerStatus is not null)
+    private OddTask Describe(Types.Task task) => new(
+        task.ServiceID, task.Status.State, ErrorOf(task), TimeOf(task.CreatedAt), TimeOf(task.Status.Timestamp), task.Slot, task.NodeID);
+
+    private IEnumerable<ManagerRow> MakeManagers() => _silence.Length > 0
+        ? (_lists.Swarm.RemoteManagers ?? []).Select(peer =>
+            new ManagerRow(peer.NodeID, _nodeNames.GetValueOrDefault(peer.NodeID, peer.Addr), ManagerRole.Reachable, peer.Addr))
+        : _lists.Nodes.Where(node => node.ManagerStatus is not null)
             .Select(node => new ManagerRow(node.ID, _nodeNames[node.ID], RoleOf(node), node.ManagerStatus!.Addr));
-    }
 
-    private static string RoleOf(Types.Node node) => node.ManagerStatus switch
+    private static ManagerRole RoleOf(Types.Node node) => node.ManagerStatus switch
     {
-        null => "",
-        { Leader: true } => "leader",
-        { Reachability: "reachable" } => "reachable",
-        _ => "unreachable",
+        null => ManagerRole.None,
+        { Leader: true } => ManagerRole.Leader,
+        { Reachability: "reachable" } => ManagerRole.Reachable,
+        _ => ManagerRole.Unreachable,
     };
 
     private NodeRow Row(Types.Node node)
@@ -154,7 +151,7 @@ internal sealed class StockPicture : ClusterPicture
         return new(
             node.ID,
             _nodeNames[node.ID],
-            node.Status.State.Name(),
+            node.Status.State,
             node.Spec.Availability is { Length: > 0 } availability ? availability : "active",
             RoleOf(node),
             node.Status.Addr,
@@ -215,8 +212,8 @@ internal sealed class StockPicture : ClusterPicture
             task.NodeID,
             _nodeNames.GetValueOrDefault(task.NodeID, ""),
             task.Spec.ContainerSpec?.Image ?? "",
-            task.Status.State.Name(),
-            task.DesiredState.Name(),
+            task.Status.State,
+            task.DesiredState,
             TimeOf(task.Status.Timestamp ?? task.CreatedAt),
             task.Status.Err,
             container is not null && task.HasEnded() ? task.Status.ContainerStatus!.ExitCode : null,

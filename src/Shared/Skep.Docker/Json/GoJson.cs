@@ -31,8 +31,6 @@ public static class GoJson
                 new NullIsDefault<float>((ref r) => r.GetSingle(), static (w, v) => w.WriteNumberValue(v)),
                 new NullIsDefault<SwarmRole>((ref r) => new(r.GetString()), static (w, v) => w.WriteStringValue(v.ToString())),
                 new NullStringIsEmpty(),
-                new StateConverter<TaskState>(StateNames.Name),
-                new StateConverter<NodeState>(StateNames.Name),
                 new Rfc3339TimestampConverter(),
             },
         };

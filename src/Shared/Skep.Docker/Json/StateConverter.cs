@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Skep.Docker.Json;
 
 /// <summary>Reads and writes a state by its name. Null, and the states of a newer Docker, become the default.</summary>
-internal sealed class StateConverter<T>(Func<T, string> nameOf) : JsonConverter<T>
+public abstract class StateConverter<T>(Func<T, string> nameOf) : JsonConverter<T>
     where T : struct, Enum
 {
     private readonly T[] _states = Enum.GetValues<T>();
@@ -25,3 +25,7 @@ internal sealed class StateConverter<T>(Func<T, string> nameOf) : JsonConverter<
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
         writer.WriteStringValue(nameOf(value));
 }
+
+public sealed class TaskStateConverter() : StateConverter<TaskState>(StateNames.Name);
+
+public sealed class NodeStateConverter() : StateConverter<NodeState>(StateNames.Name);

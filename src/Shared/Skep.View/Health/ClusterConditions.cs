@@ -24,7 +24,7 @@ internal sealed class ClusterConditions
             .. facts.IsSkep ? ClusterProblems.PausedEvictions(nodes) : [],
             .. facts.Causes.Count == 0 && facts.Services.Count > 0 ? ClusterProblems.NoRoom(nodes) : [],
         ];
-        var absent = nodes.Where(node => node.State != "ready").Select(node => node.Name).ToList();
+        var absent = nodes.Where(node => node.State != NodeState.Ready).Select(node => node.Name).ToList();
         Conditions =
         [
             Condition.Of(Managers, "quorum", "", _managers, doubt: null,
@@ -43,7 +43,7 @@ internal sealed class ClusterConditions
 
     /// <summary>The entry that tells of a node which is down; null if there is none yet.</summary>
     public Problem? CauseOf(NodeRow node) => _nodes.Find(problem => problem.Subject.Id == node.Id || problem.LostNode == node.Name)
-        ?? (node.Manager == "unreachable" ? _managers.FirstOrDefault() : null)
+        ?? (node.Manager == ManagerRole.Unreachable ? _managers.FirstOrDefault() : null)
             ?? _nodes.Find(problem => problem.Subject.Id.Length == 0);
 
     /// <summary>Without a leader the state stands still, so nothing else is known.</summary>

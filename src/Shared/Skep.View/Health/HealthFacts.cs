@@ -92,7 +92,7 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
     public string NodeName(string id) => NodesById.GetValueOrDefault(id)?.Name ?? id;
 
     public List<TaskRow> RunningTasks(ServiceRow service) =>
-        [.. TasksOfService(service.Id).Where(task => task is { State: "running", DesiredState: "running" })];
+        [.. TasksOfService(service.Id).Where(task => task.IsServing())];
 
     public string Ago(DateTimeOffset time) => $"{ServiceProblems.Ago(now - time)} ago";
 }

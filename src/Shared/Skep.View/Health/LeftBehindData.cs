@@ -29,7 +29,7 @@ internal static class LeftBehindData
             return null;
         var left = uses.Skip(uses.FindLastIndex(use => use.Task.Id == ignored) + 1)
             .GroupBy(use => use.Volume)
-            .Where(volume => volume.Last().Task.DesiredState == "running")
+            .Where(volume => volume.Last().Task.DesiredState == TaskState.Running)
             .SelectMany(volume => volume.Where(use => use.Task.NodeId != volume.Last().Task.NodeId))
             .OrderBy(use => use.Task.Created).ToList();
         if (left.Count == 0)

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View.Health;
@@ -96,7 +97,7 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
 
     /// <summary>A manager has an entry already, which knows both of its addresses.</summary>
     private Problem OfAddress(string node, List<LinkFailure> links) =>
-        facts.NodesById.GetValueOrDefault(node) is { Manager: "unreachable" } manager
+        facts.NodesById.GetValueOrDefault(node) is { Manager: ManagerRole.Unreachable } manager
             && facts.Cluster.CauseOf(manager) is { } known ? known
         : About(Cause.AddressLost, node, links,
             $"{NameOf(node)} accepts no connections from {PeersOf(node, links)} at its address, on any port.",
@@ -134,7 +135,7 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
 
     private string? ContainerOn(string node) => facts.RunningTasks(edge).Find(task => task.NodeId == node)?.ContainerId;
 
-    private bool IsReady(string node) => facts.NodesById.GetValueOrDefault(node)?.State is null or "ready";
+    private bool IsReady(string node) => facts.NodesById.GetValueOrDefault(node)?.State is null or NodeState.Ready;
 
     private string NameOf(string node) => facts.NodesById.GetValueOrDefault(node)?.Name ?? "the proxy's controller";
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View.Health;
@@ -41,7 +42,7 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         var isProbeInDoubt = proxy.Causes.Count > 0 || proxy.IsSettling
             || proxy.NodeFaults.Any(cause => cause.Subject.Kind == SubjectKind.Link);
         if (isExplained || facts.Now - failure.Since < ProxyConditions.Grace || facts.Now - task.Since < ProxyConditions.Grace
-            || (!isRefused && (isProbeInDoubt || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
+            || (!isRefused && (isProbeInDoubt || facts.NodesById.GetValueOrDefault(node)?.State != NodeState.Ready)))
             return With([], text);
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Target, "the published port maps to")

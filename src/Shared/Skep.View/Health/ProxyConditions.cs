@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View.Health;
@@ -133,8 +134,9 @@ internal sealed class ProxyConditions
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>
     private List<NodeRow> LostNodes(ServiceRow edge) =>
     [
-        .. _facts.Nodes.Where(node => node is { State: "down" or "disconnected", Availability: not "drain" }
-            && _facts.TasksOnNode(node.Id).Any(task => task.ServiceId == edge.Id && task.State is "running" or "orphaned")),
+        .. _facts.Nodes.Where(node => node.IsLost() && node.Availability != "drain"
+            && _facts.TasksOnNode(node.Id)
+                .Any(task => task.ServiceId == edge.Id && task.State is TaskState.Running or TaskState.Orphaned)),
     ];
 
     /// <summary>Nothing is wrong while the controller starts or moves.</summary>
@@ -145,7 +147,8 @@ internal sealed class ProxyConditions
         if (control is not null && _facts.Causes.Contains(control.Id))
             return [.. _facts.Causes[control.Id]];
         var node = control is null ? null : _facts.RunningTasks(control).Select(task => _facts.NodesById.GetValueOrDefault(task.NodeId)).FirstOrDefault();
-        if (node is { Manager: "unreachable" } or { State: not "ready" } && _facts.Cluster.CauseOf(node) is { } isolation)
+        if (node is { Manager: ManagerRole.Unreachable } or { State: not NodeState.Ready }
+            && _facts.Cluster.CauseOf(node) is { } isolation)
             return [isolation];
         if (control is { Wanted: > 0 } && !_facts.RunningTasks(control).Exists(task => _facts.Now - task.Since > s_maxAge))
             return [];

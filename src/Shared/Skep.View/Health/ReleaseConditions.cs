@@ -11,7 +11,7 @@ internal sealed class ReleaseConditions(HealthFacts facts)
     /// <summary>By service ID.</summary>
     private readonly ILookup<string,
         string> _onSilentNodes = facts.Cluster.Silent.Take(MaxSilentNodes).SelectMany(node => facts.TasksOnNode(node.Id))
-        .Where(task => task is { State: "running", DesiredState: "running" }).ToLookup(task => task.ServiceId, task => task.Node);
+        .Where(task => task.IsServing()).ToLookup(task => task.ServiceId, task => task.Node);
 
     private readonly ReleaseDrift _drift = new(facts);
 

@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.View.Health;
 
 /// <summary>A service with a cron schedule, and how its runs went.</summary>
@@ -65,10 +67,10 @@ internal static class ScheduleConditions
 
     /// <summary>A task that blocks a run, and that its engine neither starts nor stops. Forcing a run would only wait for it.</summary>
     private static TaskRow? StuckTask(ScheduleRow schedule, HealthFacts facts) => schedule.Started is null ? null
-        : facts.TasksOfService(schedule.ServiceId).FirstOrDefault(task => facts.NodesById.GetValueOrDefault(task.NodeId)?.State == "ready"
-            && (task.DesiredState is "shutdown" or "remove") is var isGivenUp && (task.State == "running"
-                ? isGivenUp && facts.Now - task.Since > s_stop
-                : TaskStates.IsStarting(task.State) && (isGivenUp || schedule.Skipped > 0)
+        : facts.TasksOfService(schedule.ServiceId).FirstOrDefault(task =>
+            facts.NodesById.GetValueOrDefault(task.NodeId)?.State == NodeState.Ready && (task.State == TaskState.Running
+                ? task.IsGivenUp() && facts.Now - task.Since > s_stop
+                : TaskStates.IsStarting(task.State) && (task.IsGivenUp() || schedule.Skipped > 0)
                     && facts.Now - task.Since > ServiceProblems.UsualStart));
 
     private static List<Problem> CausesOf(ScheduleRow schedule, ServiceRow service, HealthFacts facts)
@@ -85,7 +87,7 @@ internal static class ScheduleConditions
         var (own, run) = (facts.Causes[service.Id].ToList(), Run.Update(name, "--detach --force"));
         if (StuckTask(schedule, facts) is { } stuck)
         {
-            var state = stuck.State == "running" ? "does not stop" : $"is still {stuck.State}";
+            var state = stuck.State == TaskState.Running ? "does not stop" : $"is still {stuck.State.Name()}";
             var text = $"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.";
             return [About(Cause.RunStuck, text, ServiceProblems.ForStuckTask(stuck.Node), stuck.Since) with { Nodes = [stuck.NodeId] }];
         }

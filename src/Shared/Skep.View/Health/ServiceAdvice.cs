@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View.Health;
@@ -100,7 +101,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         from other in facts.Applications[service.Application]
         where other is { Running: 0, IsScheduled: false, Application.Length: > 0 }
         from task in facts.TasksOfService(other.Id)
-        where task.State == "complete" && task.Since <= since && since - task.Since < s_atOnce
+        where task.State == TaskState.Complete && task.Since <= since && since - task.Since < s_atOnce
         select $"\n  It began when {other.Name} exited on {task.Node}. Its restart policy does not start it again.").FirstOrDefault("");
 
     private ServiceRow LastUpdated(bool mayDepend) => facts.Applications[service.Application]

@@ -50,7 +50,7 @@ internal static class StoppedServices
         if (service.Application.Length == 0)
             return service is { Mode: "replicated", Stack: BuiltInRegistry.Stack or "skep-monitor" } ? "its add-on" : null;
         // A global service without an active node, or whose nodes are down, is a problem of the nodes.
-        if (service.Mode != "replicated" && !facts.Nodes.All(node => node is { State: "ready", Availability: "active" }))
+        if (service.Mode != "replicated" && !facts.Nodes.All(node => node.TakesTasks()))
             return null;
         return !facts.Releases.IsLocked(service.Application) && facts.Releases.Current(service.Application) is { } release
             && release.Labels.Services.Except(release.Labels.Idle).Contains(HealthFacts.Split(service.Name).Name)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.View;
 using Skep.View.Health;
@@ -21,7 +22,7 @@ internal static partial class Advice
             service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels,
             [.. service.Spec.Task.Container.Mounts.Select(mount => mount.Source)], service.Spec.Task.Placement?.Constraints)).ToList();
         var nodes = cluster.State.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal).Select(node => new NodeRow(
-            node.Id, node.Description?.Hostname ?? "", $"{node.Status.State}".ToLowerInvariant(), "active", "", "", "",
+            node.Id, node.Description?.Hostname ?? "", Enum.Parse<NodeState>($"{node.Status.State}"), "active", ManagerRole.None, "", "",
             new Dictionary<string, string>(), 0, 0, 0, 0, 0, "")).ToList();
         var backups = BackupState.ByVolume(cluster.State.Secrets.Values.Select(secret => secret.Spec.Annotations.Labels));
         var problems = new DataProblems(services, backups, nodes, hasScheduler: true, cluster.Clock.Wall);

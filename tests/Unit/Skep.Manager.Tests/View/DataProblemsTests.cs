@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View;
 using Skep.View.Health;
 using Xunit;
@@ -42,8 +43,8 @@ public sealed class DataProblemsTests
     public void A_recovery_is_advised_without_a_backup_too_since_it_finds_old_copies()
     {
         Assert.Null(Of(Good).LostNode("s"));
-        Assert.Contains("`skep node recover w1`", Of(Good, "down").LostNode("s")!.Remedy.Text, StringComparison.Ordinal);
-        var unsaved = Of(null, "down").LostNode("s")!;
+        Assert.Contains("`skep node recover w1`", Of(Good, NodeState.Down).LostNode("s")!.Remedy.Text, StringComparison.Ordinal);
+        var unsaved = Of(null, NodeState.Down).LostNode("s")!;
         Assert.EndsWith("Not all of its data has a backup.", unsaved.Text, StringComparison.Ordinal);
         Assert.Equal("start w1 again; if it is permanently lost, `skep node recover w1`", unsaved.Remedy.Text);
     }
@@ -51,17 +52,19 @@ public sealed class DataProblemsTests
     [Fact]
     public void A_host_that_has_rejoined_is_recovered_with_its_own_data()
     {
-        static NodeRow Node(string id, string state) => new(id, "w1", state, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "");
         DataService service = new("s", "db", new Dictionary<string, string>(), ["data"], ["node.hostname==w1", "node.id==n1"]);
         var problems = new DataProblems([service], new Dictionary<string, BackupState> { ["data"] = Good },
-            [Node("n1", "down"), Node("n2", "ready")], hasScheduler: true, Now);
+            [Node("n1", NodeState.Down), Node("n2", NodeState.Ready)], hasScheduler: true, Now);
         Assert.StartsWith("`skep node recover w1`, which uses the data", problems.LostNode("s")!.Remedy.Text,
             StringComparison.Ordinal);
     }
 
     private static IEnumerable<Problem> Faults(DataProblems data) => data.Volumes.SelectMany(volume => volume.Faults);
 
-    private static DataProblems Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(
+    private static DataProblems Of(BackupState? backup, NodeState node = NodeState.Ready, bool hasScheduler = true) => new(
         [new("s", "db", new Dictionary<string, string> { ["skep.backup"] = "daily" }, ["data"], ["node.id == n1"])], new[] { backup }.OfType<BackupState>().ToDictionary(one => one.Volume),
-        [new("n1", "w1", node, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "")], hasScheduler, Now);
+        [Node("n1", node)], hasScheduler, Now);
+
+    private static NodeRow Node(string id, NodeState state) =>
+        new(id, "w1", state, "active", ManagerRole.None, "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "");
 }

@@ -75,7 +75,8 @@ public sealed class HealthReportTests
             "shop", "Large packets are lost between containers on h3 and those on h1, h2", "`skep doctor`"),
         ["a database that has exited, and is not restarted"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { Mode = "replicated-job", Running = 0, Wanted = 0 })
-                .ChangeTasks("shop_db", task => task with { State = "complete", Since = s_since }), new(1, []) { Requests = [s_errors] }),
+                .ChangeTasks("shop_db", task => task with { State = TaskState.Complete, Since = s_since }),
+            new(1, []) { Requests = [s_errors] }),
             "shop", "It began when shop_db exited on h", "`skep logs --tail 20 shop`"),
         ["a stopped database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { Running = 0, Wanted = 0 }), new(1, []) { Requests = [s_errors] }),
@@ -342,7 +343,12 @@ public sealed class HealthReportTests
     public void An_unreachable_manager_whose_engine_has_another_address_may_have_lost_its_own(string address, bool isNamed)
     {
         var node = Scenes.Applications().Nodes[1] with { Address = address };
-        ManagerRow[] managers = [new("a", "h1", "leader", ""), new(node.Id, node.Name, "unreachable", "10.0.0.2:2377"), new("c", "h3", "reachable", "")];
+        ManagerRow[] managers =
+        [
+            new("a", "h1", ManagerRole.Leader, ""),
+            new(node.Id, node.Name, ManagerRole.Unreachable, "10.0.0.2:2377"),
+            new("c", "h3", ManagerRole.Reachable, ""),
+        ];
         Assert.Equal(isNamed, Assert.Single(ClusterProblems.Of(managers, [node])).Remedy.Text.Contains(
             "has lost 10.0.0.2, give it back", StringComparison.Ordinal));
     }
@@ -354,7 +360,7 @@ public sealed class HealthReportTests
         Assert.StartsWith("This manager reaches no leader", Assert.Single(overview.Problems).Text, StringComparison.Ordinal);
         Assert.DoesNotContain("--force-new-cluster", overview.Problems[0].Remedy.Text, StringComparison.Ordinal);
         Assert.All(overview.Applications!.Rows, application => Assert.Equal(Condition.Unknown, application.Health));
-        Assert.All(Scenes.Make("no-leader").NodesOf(new()).Rows, node => Assert.Equal("unknown", node.State));
+        Assert.All(Scenes.Make("no-leader").NodesOf(new()).Rows, node => Assert.Equal(NodeState.Unknown, node.State));
         Assert.Equal((true, s_now.AddMinutes(-7)), (overview.IsOutdated, overview.LastKnown));
     }
 

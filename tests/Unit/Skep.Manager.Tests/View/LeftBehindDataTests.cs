@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View;
 using Skep.View.Health;
 using Xunit;
@@ -27,7 +28,7 @@ public sealed class LeftBehindDataTests
     private static Problem? After(string nodes, string ignored)
     {
         var tasks = nodes.Split(' ').Select((node, index) =>
-            new TaskRow($"t{index}", "db.1", "s", "db", node, node, "app", "running", "running", default, "", null, "c")
+            new TaskRow($"t{index}", "db.1", "s", "db", node, node, "app", TaskState.Running, TaskState.Running, default, "", null, "c")
             {
                 Created = DateTimeOffset.UnixEpoch.AddMinutes(index),
             });

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View;
 using Skep.View.Health;
 using Xunit;
@@ -51,8 +52,9 @@ public sealed class RegistryProblemsTests
     {
         const string Name = "skep-images_store";
         var service = new ServiceRow(Name, Name, SystemImage, "replicated", "", running, 2, [], "", "", 1, s_now.AddHours(-5));
-        var task = new TaskRow("t", $"{Name}.1", Name, Name, "n", "w1", SystemImage, "starting", "running", s_now, "", null, "c");
-        var about = new ServiceCase(service, [new("starting", "", 1, task, task.Since, Places: 1, Repeats: 1)],
+        var task = new TaskRow("t", $"{Name}.1", Name, Name, "n", "w1", SystemImage,
+            TaskState.Starting, TaskState.Running, s_now, "", null, "c");
+        var about = new ServiceCase(service, [new(task.State, "", 1, task, task.Since, Places: 1, Repeats: 1)],
             s_now)
         { IsVerbose = true };
         var problem = Assert.Single(ServiceProblems.Of(about));
@@ -64,8 +66,10 @@ public sealed class RegistryProblemsTests
     {
         var service = new ServiceRow(name, name, image, "replicated", "", 0, 1, [], "", "", 1, s_now.AddHours(-5));
         var error = $"No such image: {image}";
-        var task = new TaskRow("t", $"{name}.1", name, name, "n", "w1", image, "rejected", "running", s_now, error, null, "c") { Created = s_now };
-        var about = new ServiceCase(service, [new("rejected", error, 4, task, task.Since, Places: 1, Repeats: 4)], s_now)
+        var task = new TaskRow("t", $"{name}.1", name, name, "n", "w1", image,
+            TaskState.Rejected, TaskState.Running, s_now, error, null, "c");
+        task = task with { Created = s_now };
+        var about = new ServiceCase(service, [new(task.State, error, 4, task, task.Since, Places: 1, Repeats: 4)], s_now)
         {
             IsVerbose = true,
             Needs = () => new() { HasPrevious = true, PreviousImage = "127.0.0.1:9326/shop/db:older", LacksRegistryLogin = lacksLogin },

@@ -39,10 +39,10 @@ public sealed class RollbackAdviceTests
         int updated, string update, string releases, string? command, string addedLabel = "team")
     {
         ServiceRow service = new("s", "shop_web", "web:2", "replicated", "shop", 0, 1, [], update, "", 0, s_failure.AddSeconds(-updated));
-        TaskRow task = new("t", "shop_web.1", "s", "shop_web", "n", "w1", "web:2", "failed", "shutdown", s_failure.AddSeconds(20),
-            "exec format error", null, null)
+        TaskRow task = new("t", "shop_web.1", "s", "shop_web", "n", "w1", "web:2", TaskState.Failed, TaskState.Shutdown,
+            s_failure.AddSeconds(20), "exec format error", null, null)
         { Created = s_failure.AddSeconds(15) };
-        var about = new ServiceCase(service, [new("failed", task.Error, 3, task, s_failure, Places: 1, Repeats: 3)], task.Since)
+        var about = new ServiceCase(service, [new(task.State, task.Error, 3, task, s_failure, Places: 1, Repeats: 3)], task.Since)
         {
             Needs = () => new() { HasPrevious = true, AddedLabels = [addedLabel] },
             Releases = () => releases.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ReleaseOf).Reverse(),

@@ -77,7 +77,8 @@ public sealed class ServiceProblemsTests
     [Fact]
     public void What_a_service_reserves_must_exist_somewhere()
     {
-        NodeRow Node(string name, int gigabytes) => new(name, name, "ready", "active", "", "", "", new Dictionary<string, string>(), 4, (long)gigabytes << 30, 1, 1L << 30, 1, "");
+        NodeRow Node(string name, int gigabytes) => new(name, name, NodeState.Ready, "active", ManagerRole.None, "", "",
+            new Dictionary<string, string>(), 4, (long)gigabytes << 30, 1, 1L << 30, 1, "");
         var about = Case(Group("pending", "")) with
         {
             Service = Web with { Running = 0, Wanted = 3 },
@@ -146,7 +147,8 @@ public sealed class ServiceProblemsTests
     [Fact]
     public void A_node_that_has_lost_the_label_for_a_global_service_gets_it_back()
     {
-        TaskRow task = new("t", "web.n", "s", "web", "n", "w1", Web.Image, "rejected", "shutdown", Now, "assigned node no longer meets constraints", null, null);
+        TaskRow task = new("t", "web.n", "s", "web", "n", "w1", Web.Image, TaskState.Rejected, TaskState.Shutdown, Now,
+            "assigned node no longer meets constraints", null, null);
         var problem = Assert.Single(ServiceProblems.Of(Case() with
         {
             Service = Web with { Mode = "global" },
@@ -159,7 +161,8 @@ public sealed class ServiceProblemsTests
     [Fact]
     public void A_task_that_nobody_starts_again_is_told()
     {
-        TaskRow Task(string id, string state, string desired, double hours) => new(id, "web.1", "s", "web", "n", "w1", Web.Image, state, desired, Now.AddHours(-hours), state == "failed" ? "task: non-zero exit (3)" : "", null, "c");
+        TaskRow Task(string id, string state, string desired, double hours) => new(id, "web.1", "s", "web", "n", "w1", Web.Image,
+            StateOf(state), StateOf(desired), Now.AddHours(-hours), state == "failed" ? "task: non-zero exit (3)" : "", null, "c");
         TaskRow[] tasks = [Task("b", "failed", "shutdown", 3), Task("a", "failed", "shutdown", 4)];
         var problem = Assert.Single(ServiceProblems.Of(Case() with { Tasks = () => tasks }));
         Assert.Equal("web.1 exited 3 h ago and will not be restarted under the restart policy of web: task: non-zero exit (3).",
@@ -344,8 +347,9 @@ public sealed class ServiceProblemsTests
     [Fact]
     public void A_global_service_misses_no_task_on_a_drained_node()
     {
-        var task = Group("failed", "task: non-zero exit (143)").Newest with { DesiredState = "shutdown" };
-        NodeRow drained = new("n", "w1", "ready", "drain", "", "", "", new Dictionary<string, string>(), 4, 0, 0, 0, 0, "");
+        var task = Group("failed", "task: non-zero exit (143)").Newest with { DesiredState = TaskState.Shutdown };
+        NodeRow drained = new("n", "w1", NodeState.Ready, "drain", ManagerRole.None, "", "",
+            new Dictionary<string, string>(), 4, 0, 0, 0, 0, "");
         Assert.Empty(ServiceProblems.Of(
             Case() with { Service = Web with { Mode = "global", Wanted = 1 }, Tasks = () => [task], Nodes = [drained] }));
     }
@@ -376,9 +380,12 @@ public sealed class ServiceProblemsTests
 
     private static TaskGroup Group(string state, string error, int times = 1)
     {
-        var task = new TaskRow("t", "web.1", "s", "web", "n", "w1", Web.Image, state, "running", Now.AddMinutes(-5), error, null, "c") { Created = Now.AddMinutes(-6) };
-        return new(state, error, times, task, task.Since, Places: 1, Repeats: times);
+        var task = new TaskRow("t", "web.1", "s", "web", "n", "w1", Web.Image,
+            StateOf(state), TaskState.Running, Now.AddMinutes(-5), error, null, "c");
+        return new(task.State, error, times, task with { Created = Now.AddMinutes(-6) }, task.Since, Places: 1, Repeats: times);
     }
+
+    private static TaskState StateOf(string name) => Enum.Parse<TaskState>(name, ignoreCase: true);
 
     private static NodeObstacle Failing(params string[] constraints) => NodeObstacle.Of(Constraint.Parse(constraints));
 }

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Skep.Client.View;
+using Skep.Docker;
 using Skep.Docker.Types;
 using Skep.View;
 using Xunit;
@@ -18,6 +20,33 @@ public sealed class StockPictureTests
         Assert.Empty(overview.Problems);
         Assert.Equal(new TaskCounts(2, 2, 0, 0), overview.Tasks);
         Assert.Equal("h1", Assert.Single(overview.Managers).Name);
+    }
+
+    [Fact]
+    public void States_and_roles_are_written_and_read_by_their_names()
+    {
+        var picture = Picture(tasks: [Task("1", 1, "preparing")], nodeState: "down");
+        var nodes = JsonSerializer.Serialize(picture.NodesOf(new()), ViewJson.Default.RowPageNodeRow);
+        Assert.Contains("\"State\":\"ready\",\"Availability\":\"active\",\"Manager\":\"leader\"", nodes, StringComparison.Ordinal);
+        Assert.Contains("\"State\":\"down\",\"Availability\":\"active\",\"Manager\":\"\"", nodes, StringComparison.Ordinal);
+        Assert.Equal([(NodeState.Ready, ManagerRole.Leader), (NodeState.Down, ManagerRole.None)],
+            JsonSerializer.Deserialize(nodes, ViewJson.Default.RowPageNodeRow)!.Rows.Select(node => (node.State, node.Manager)));
+
+        var tasks = JsonSerializer.Serialize(picture.TasksOf(new()), ViewJson.Default.RowPageTaskRow);
+        Assert.Contains("\"State\":\"preparing\",\"DesiredState\":\"running\"", tasks, StringComparison.Ordinal);
+        Assert.Equal(TaskState.Preparing, JsonSerializer.Deserialize(tasks, ViewJson.Default.RowPageTaskRow)!.Rows[0].State);
+        var overview = JsonSerializer.Serialize(picture.Overview, ViewJson.Default.Overview);
+        Assert.Contains("\"Role\":\"leader\"", overview, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Tasks_are_sorted_and_found_by_the_names_of_their_states()
+    {
+        var picture = Picture(tasks: [Task("1", 1), Task("2", 2, "pending"), Task("3", 3, "failed")]);
+        Assert.Equal([TaskState.Failed, TaskState.Pending, TaskState.Running],
+            picture.TasksOf(new(Sort: "state")).Rows.Select(task => task.State));
+        Assert.Equal(TaskState.Pending, Assert.Single(picture.TasksOf(new("pending")).Rows).State);
+        Assert.Equal(0, picture.NodesOf(new("none")).Total);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Operations.Containers;
 using Skep.Operations.Sources;
 using Xunit;
@@ -22,11 +23,11 @@ public sealed class EverydayCommandsTests
     public void Logs_leave_out_the_tasks_that_ended_well_or_before_the_last_deployment()
     {
         static DateTimeOffset At(int minute) => DateTimeOffset.UnixEpoch.AddMinutes(minute);
-        static ServiceTask Ended(string id, int created) => new(id, "web.1", "n", "shutdown", "c", "", At(created)) { HasEnded = true };
+        static ServiceTask Ended(string id, int created) => new(id, "web.1", "n", TaskState.Shutdown, "c", "", At(created));
         ServiceTask[] tasks =
         [
             Ended("rolled back", 11),
-            Ended("current", 4) with { State = "running", HasEnded = false },
+            Ended("current", 4) with { State = TaskState.Running },
             Ended("crashed since", 3) with { Failed = At(12) },
             Ended("replaced", 2),
             Ended("crashed before", 1) with { Failed = At(2) },

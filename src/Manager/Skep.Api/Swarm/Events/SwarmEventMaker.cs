@@ -28,7 +28,8 @@ internal static class SwarmEventMaker
         return attributes.Count == count ? null : Message("node", "update", node.Id, Timestamp.FromDateTimeOffset(now), attributes);
     }
 
-    private static string RoleOn(Wire.Node node, State.Manager? manager) => manager is { IsMember: true } && manager.HostNodeId == node.Id ? "manager" : "worker";
+    private static string RoleOn(Wire.Node node, State.Manager? manager) =>
+        SwarmRole.Of(manager is { IsMember: true } && manager.HostNodeId == node.Id).ToString();
 
     private static string ReachabilityOf(State.Manager manager) => manager.Unreachable ? "unreachable" : "reachable";
 

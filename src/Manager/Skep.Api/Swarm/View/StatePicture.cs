@@ -35,10 +35,7 @@ internal sealed class StatePicture : ClusterPicture
         _nodes = new(() => MakeNodes());
         _services = new(() => [.. state.Services.Values.Select(Row).OrderBy(service => service.Name, StringComparer.Ordinal)]);
         _networks = new(() => MakeNetworks());
-        _oddTasks = new(() => Gather(state.Tasks.All.Where(task => task.ServiceId.Length > 0 && IsOdd(task))
-            .Where(task => !HasEndedWithEngine(Words.TaskState.Of(task.State), task.NodeId, task.CreatedAt)).Select(task =>
-            // A waiting task changes when another node lacks something, and waits on.
-            (task.ServiceId, Words.TaskState.Of(task.State), task.Status.Err, task.State <= Wire.TaskState.Pending ? task.CreatedAt : task.UpdatedAt, ((long)task.Slot, task.Slot == 0 ? task.NodeId : ""), task)), Row));
+        _oddTasks = new(() => Gather(state.Tasks.All.Where(task => task.ServiceId.Length > 0 && IsOdd(task)), Describe, Row));
     }
 
     public override string Version => VersionOf(_state);
@@ -57,7 +54,7 @@ internal sealed class StatePicture : ClusterPicture
 
     public override IReadOnlyList<NetworkRow> Networks => _networks.Value;
 
-    public override IReadOnlyList<ManagerRow> Managers => [.. _state.Managers.Values
+    public override IReadOnlyList<ManagerRow> Managers => field ??= [.. _state.Managers.Values
         .Where(manager => manager.IsVoter)
         .Select(Row)
         .OrderBy(manager => manager.Name, StringComparer.Ordinal)];
@@ -183,7 +180,11 @@ internal sealed class StatePicture : ClusterPicture
 
     /// <summary>Nearly all tasks simply run, or were stopped on purpose.</summary>
     private bool IsOdd(TaskRecord task) =>
-        task.State is not (Wire.TaskState.Running or Wire.TaskState.Shutdown or Wire.TaskState.Complete) && TaskStates.IsOdd(Words.TaskState.Of(task.State), task.IsWanted, task.UpdatedAt, Time);
+        task.State is not (Wire.TaskState.Running or Wire.TaskState.Shutdown or Wire.TaskState.Complete)
+        && TaskStates.IsOdd(task.State.ToApi(), task.IsWanted, task.UpdatedAt, Time);
+
+    private static OddTask Describe(TaskRecord task) =>
+        new(task.ServiceId, task.State.ToApi(), task.Status.Err, task.CreatedAt, task.UpdatedAt, (long)task.Slot, task.NodeId);
 
     private ManagerRow Row(State.Manager manager)
     {
@@ -192,23 +193,27 @@ internal sealed class StatePicture : ClusterPicture
         return new(manager.HostNodeId, name.Length > 0 ? name : manager.Addr, RoleOf(manager), manager.Addr, (long?)progress?.LogIndex, progress?.RoundTrip?.TotalMilliseconds);
     }
 
-    private string RoleOf(State.Manager manager) => manager.Id == _status.LeaderId ? "leader" : _status.LeaderId.Length == 0 && manager.Id != _status.ManagerId ? "unknown" : manager.Unreachable ? "unreachable" : "reachable";
+    private ManagerRole RoleOf(State.Manager manager) =>
+        manager.Id == _status.LeaderId ? ManagerRole.Leader
+        : _status.LeaderId.Length == 0 && manager.Id != _status.ManagerId ? ManagerRole.Unknown
+        : manager.Unreachable ? ManagerRole.Unreachable : ManagerRole.Reachable;
 
     private string NameOf(string nodeId) => _state.Nodes.TryGetValue(nodeId, out var node) ? node.Description?.Hostname ?? "" : "";
 
     private NodeRow[] MakeNodes()
     {
         var managers = _state.Managers.Values.Where(manager => manager.IsVoter && manager.HostNodeId.Length > 0).ToDictionary(manager => manager.HostNodeId, RoleOf);
-        return [.. _state.Nodes.Values.Select(node => Row(node, managers.GetValueOrDefault(node.Id, ""))).OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)];
+        var rows = _state.Nodes.Values.Select(node => Row(node, managers.GetValueOrDefault(node.Id)));
+        return [.. rows.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id, StringComparer.Ordinal)];
     }
 
-    private NodeRow Row(Wire.Node node, string manager)
+    private NodeRow Row(Wire.Node node, ManagerRole manager)
     {
         var use = _use.Value.Of(node.Id);
         return new(
             node.Id,
             node.Description?.Hostname ?? node.Id,
-            Words.NodeState.Of(node.Status?.State ?? default),
+            node.Status?.State.ToApi() ?? NodeState.Unknown,
             Words.Availability.Of(node.Spec?.Availability ?? default),
             manager,
             node.Status?.Addr ?? "",
@@ -289,8 +294,8 @@ internal sealed class StatePicture : ClusterPicture
             task.NodeId,
             NameOf(task.NodeId),
             task.Spec.Spec.Container?.Image ?? "",
-            Words.TaskState.Of(task.State),
-            Words.TaskState.Of(task.DesiredState),
+            task.State.ToApi(),
+            task.DesiredState.ToApi(),
             task.UpdatedAt,
             task.Status.Err,
             hasContainer && task.IsTerminal ? status.Container!.ExitCode : null,
