@@ -17,9 +17,8 @@ public static class FileVolumeCleanup
         ArgumentNullException.ThrowIfNull(program);
         ArgumentNullException.ThrowIfNull(api);
         var spec = program.Once(["volume", "prune-files", project], [program.SocketMount], new() { GlobalJob = new() });
-        await using var job = await NodeJob.StartAsync(api, VolumeLabels.Stack, $"prune-{Guid.NewGuid():N}", spec,
-            program.Credentials, cancellation);
-        await job.WaitAsync(_ => true, new(TimeProvider.System, Timeout), cancellation);
+        await using var job = await NodeJob.StartAsync(api, VolumeLabels.Stack, $"prune-{Guid.NewGuid():N}", spec, program.Credentials);
+        await job.WaitAsync(_ => true, new(api, Timeout), cancellation);
     }
 
     /// <param name="engine">That of this node.</param>

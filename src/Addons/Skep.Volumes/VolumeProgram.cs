@@ -35,12 +35,6 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
 
     internal const string CertificatesPath = "/etc/trusted-ca.pem";
 
-    /// <summary>A node may have to get the image first.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
-
-    private static readonly TimeSpan PatienceForNode = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-
     /// <summary>What it may do beside reading and writing as the user root does.</summary>
     private static readonly string[] s_rights = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD", "SETFCAP"];
 
@@ -83,37 +77,13 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
         return spec;
     }
 
-    /// <summary>Starts a helper, and waits until its task runs.</summary>
-    /// <exception cref="TaskStartException">It does not start.</exception>
-    internal async Task StartAsync(DockerApi api, string name, Types.ServiceSpec spec, CancellationToken cancellation)
+    /// <summary>Gives restic the trusted certificates, if there are any.</summary>
+    internal async Task AddCertificatesAsync(DockerApi api, Types.ContainerSpec container, CancellationToken cancellation)
     {
-        var objects = Objects(api);
-        if (TrustedCertificates is not null)
-        {
-            var container = spec.TaskTemplate.ContainerSpec!;
-            container.Configs = [.. container.Configs ?? [], await objects.NeedConfigAsync(CertificatesPath, TrustedCertificates, cancellation)];
-            container.Env = [.. container.Env ?? [], $"SSL_CERT_FILE={CertificatesPath}"];
-        }
-        // Tells the new task from earlier ones.
-        spec.TaskTemplate.ForceUpdate = (ulong)Random.Shared.Next();
-        await objects.PutServiceAsync(name, spec, cancellation, Credentials);
-        var id = (await api.Services.GetAsync(spec.Name, cancellation)).ID;
-        for (var poller = new Poller(TimeProvider.System) { Interval = Pause }; ; await poller.NextAsync(cancellation))
-        {
-            var tasks = (await api.Tasks.ListAsync(cancellation, Filter.Service(id)))
-                .Where(task => task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate);
-            var (first, waited) = (tasks.MinBy(task => task.CreatedAt), poller.Elapsed);
-            if (first?.Status.State == TaskState.Running)
-                return;
-            if (first?.Status.State is not (TaskState.Failed or TaskState.Rejected or TaskState.Complete)
-                && waited < (first?.Status.State == TaskState.Pending ? PatienceForNode : Patience))
-                continue;
-            var place = first is { NodeID.Length: > 0 }
-                ? $" on {(await api.Nodes.GetAsync(first.NodeID, cancellation)).Description.Hostname}"
-                : "";
-            throw new TaskStartException($"{spec.Name} does not start{place}: "
-                + (first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State.Name() ?? "missing"}"), first);
-        }
+        if (TrustedCertificates is null)
+            return;
+        (container.Configs ??= []).Add(await Objects(api).NeedConfigAsync(CertificatesPath, TrustedCertificates, cancellation));
+        (container.Env ??= []).Add($"SSL_CERT_FILE={CertificatesPath}");
     }
 
     internal static StackObjects Objects(DockerApi api) => new(api, Stack);

@@ -23,8 +23,8 @@ public static class VolumeSizes
         // Several people may ask at once.
         var name = Name + RandomNumberGenerator.GetHexString(8, lowercase: true);
         var spec = program.Once(["volume", "look"], [folder], new() { GlobalJob = new() });
-        await using var job = await NodeJob.StartAsync(api, VolumeLabels.Stack, name, spec, program.Credentials, cancellation);
-        await job.WaitAsync(_ => true, new(TimeProvider.System, patience), cancellation);
+        await using var job = await NodeJob.StartAsync(api, VolumeLabels.Stack, name, spec, program.Credentials);
+        await job.WaitAsync(_ => true, new(api, patience), cancellation);
         // What the other nodes have said counts.
         return (await job.ReadOutputAsync(isIncomplete: _ => { }, cancellation))
             .Select(node => (node.Key, Volumes: NodeVolumes.Parse([.. node])))

@@ -4,25 +4,37 @@ using Skep.Docker;
 
 namespace Skep.Stacks;
 
-/// <summary>A service that runs one short task on some nodes. Disposing it removes the service.</summary>
+/// <summary>A service that runs one task on some nodes, for one command. Disposing it removes the service.</summary>
 public sealed class NodeJob : IAsyncDisposable
 {
     private readonly DockerApi _api;
-    private readonly string _id;
 
-    private NodeJob(DockerApi api, string id) => (_api, _id) = (api, id);
+    private NodeJob(DockerApi api, string id) => (_api, Id) = (api, id);
+
+    /// <summary>That of its service.</summary>
+    public string Id { get; }
+
+    /// <summary>Its oldest task, as the last poll has shown it.</summary>
+    public Types.Task? FirstTask { get; private set; }
+
+    /// <summary>Why that task does not run, for the user.</summary>
+    public string State =>
+        FirstTask is { Status.Err: [_, ..] error } ? error : $"its task is {FirstTask?.Status.State.Name() ?? "missing"}";
 
     /// <param name="stack">One of Skep's own, whose label and prefix the service gets.</param>
-    /// <param name="credentials">With which nodes pull its image; null if they need none.</param>
-    public static async Task<NodeJob> StartAsync(
-        DockerApi api, string stack, string name, Types.ServiceSpec spec, RegistryCredentials? credentials,
-            CancellationToken cancellation)
+    public static Task<NodeJob> StartAsync(
+        DockerApi api, string stack, string name, Types.ServiceSpec spec, RegistryCredentials? credentials)
     {
         spec.Name = $"{stack}_{name}";
         (spec.Labels ??= [])[DockerLabels.Stack] = stack;
-        spec.TaskTemplate.RestartPolicy = new() { Condition = "none" };
-        // An interruption must not lose the ID of a service that the manager has created.
-        cancellation.ThrowIfCancellationRequested();
+        return StartAsync(api, spec, credentials);
+    }
+
+    /// <summary>It cannot be cancelled, which would lose the ID of a service that the manager has created.</summary>
+    /// <param name="credentials">With which nodes pull its image; null if they need none.</param>
+    public static async Task<NodeJob> StartAsync(DockerApi api, Types.ServiceSpec spec, RegistryCredentials? credentials)
+    {
+        spec.TaskTemplate.RestartPolicy ??= new() { Condition = "none" };
         return new(api, await api.Services.CreateAsync(spec, CancellationToken.None, credentials));
     }
 
@@ -39,24 +51,38 @@ public sealed class NodeJob : IAsyncDisposable
     }
 
     /// <exception cref="DockerException">Also if another command has removed the job.</exception>
-    public async Task<IReadOnlyList<Types.Task>> TasksAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<Types.Task>> NextAsync(TaskWait wait, CancellationToken cancellation)
     {
-        var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Service(_id));
+        var tasks = await wait.NextAsync(Id, cancellation);
         if (tasks.Count == 0)
-            await _api.Services.GetAsync(_id, cancellation);
+            await _api.Services.GetAsync(Id, cancellation);
+        FirstTask = tasks.MinBy(task => task.CreatedAt);
         return tasks;
     }
 
-    /// <summary>Waits until each of these nodes has ended its task or takes no tasks, or until the poller times out.</summary>
-    /// <returns>The tasks that have ended, by node ID.</returns>
-    public async Task<ILookup<string,
-        Types.Task>> WaitAsync(Func<Types.Node, bool> isExpected, Poller poller, CancellationToken cancellation)
+    /// <summary>Waits until <see cref="FirstTask"/> runs or has ended.</summary>
+    /// <param name="schedulingTimeout">How long the task may be without a node.</param>
+    /// <returns>False after a timeout.</returns>
+    public async Task<bool> UntilStartedAsync(TaskWait wait, TimeSpan schedulingTimeout, CancellationToken cancellation)
     {
-        for (; ; await poller.NextAsync(cancellation))
+        while (await NextAsync(wait, cancellation) is [] || FirstTask!.Status.State < TaskState.Running)
         {
-            var ended = (await TasksAsync(cancellation)).Where(task => task.HasEnded()).ToLookup(task => task.NodeID);
+            if (FirstTask?.Status.State == TaskState.Pending ? wait.Elapsed > schedulingTimeout : wait.HasTimedOut)
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>Waits until each of these nodes has ended its task or takes no tasks, or until the timeout.</summary>
+    /// <returns>The tasks that have ended, by node ID.</returns>
+    public async Task<ILookup<string, Types.Task>> WaitAsync(
+        Func<Types.Node, bool> isExpected, TaskWait wait, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var ended = (await NextAsync(wait, cancellation)).Where(task => task.HasEnded()).ToLookup(task => task.NodeID);
             var nodes = await _api.Nodes.ListAsync(cancellation);
-            if (poller.HasTimedOut || nodes.All(node => ended.Contains(node.ID) || !node.TakesTasks() || !isExpected(node)))
+            if (wait.HasTimedOut || nodes.All(node => ended.Contains(node.ID) || !node.TakesTasks() || !isExpected(node)))
                 return ended;
         }
     }
@@ -66,7 +92,7 @@ public sealed class NodeJob : IAsyncDisposable
     public async Task<ILookup<string, string>> ReadOutputAsync(Action<string> isIncomplete, CancellationToken cancellation)
     {
         var lines = new List<(string Node, string Text)>();
-        var log = await _api.Logs.OpenAsync(LogRequest.OfService(_id) with { IncludesStderr = false }, cancellation);
+        var log = await _api.Logs.OpenAsync(LogRequest.OfService(Id) with { IncludesStderr = false }, cancellation);
         try
         {
             await foreach (var line in log)
@@ -79,5 +105,5 @@ public sealed class NodeJob : IAsyncDisposable
         return lines.ToLookup(line => line.Node, line => line.Text);
     }
 
-    public async ValueTask DisposeAsync() => await _api.Services.EnsureDeletedAsync(_id, CancellationToken.None);
+    public async ValueTask DisposeAsync() => await _api.Services.EnsureDeletedAsync(Id, CancellationToken.None);
 }

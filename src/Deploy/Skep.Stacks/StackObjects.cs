@@ -65,20 +65,6 @@ public sealed class StackObjects(DockerApi api, string stack)
         return file;
     }
 
-    /// <summary>Creates a service, or makes the present one like this.</summary>
-    /// <param name="credentials">With which nodes pull its image; null if they need none.</param>
-    public async Task PutServiceAsync(string name, Types.ServiceSpec spec, CancellationToken cancellation, RegistryCredentials? credentials = null)
-    {
-        spec.Name = FullName(name);
-        (spec.Labels ??= [])[DockerLabels.Stack] = stack;
-        // A stock manager crashes (seen with 20.10.24) when a service loses its placement and nothing else changes.
-        spec.TaskTemplate.Placement ??= new();
-        if (await FindServiceAsync(name, cancellation) is { } there)
-            await api.Services.ReplaceAsync(there.ID, there.Version.Index, spec, cancellation, credentials);
-        else
-            await api.Services.CreateAsync(spec, cancellation, credentials);
-    }
-
     public async Task RemoveServiceAsync(string name, CancellationToken cancellation)
     {
         if (await FindServiceAsync(name, cancellation) is { } there)

@@ -4,11 +4,13 @@ namespace Skep.Client;
 /// <param name="timeout">Null for none.</param>
 public sealed class Poller(TimeProvider clock, TimeSpan? timeout = null)
 {
+    public static readonly TimeSpan DefaultInterval = TimeSpan.FromMilliseconds(300);
+
     private readonly long _began = clock.GetTimestamp();
 
     public TimeProvider Clock => clock;
 
-    public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(300);
+    public TimeSpan Interval { get; init; } = DefaultInterval;
 
     public TimeSpan Elapsed => clock.GetElapsedTime(_began);
 

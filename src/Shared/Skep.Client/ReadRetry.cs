@@ -4,7 +4,9 @@ namespace Skep.Client;
 /// <param name="report">Gets the reason of each retry.</param>
 public sealed class ReadRetry(TimeProvider clock, Action<string> report)
 {
-    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(15);
+
+    public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
     internal async Task<T> RunAsync<T>(Func<Task<T>> read, CancellationToken cancellation)
     {
@@ -14,7 +16,7 @@ public sealed class ReadRetry(TimeProvider clock, Action<string> report)
             {
                 return await read();
             }
-            catch (CommandException e) when (e is not DockerException { Status: < 500 } && poller.Elapsed < OutageTimeout)
+            catch (CommandException e) when (e is not DockerException { Status: < 500 } && poller.Elapsed < Timeout)
             {
                 // While skepd is down, its engine answers as a worker.
                 report($"retrying: {(e is DockerException { Error: DockerError.NotManager } ? "the manager is down" : e.Message)}");

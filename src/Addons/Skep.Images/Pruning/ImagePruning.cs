@@ -34,10 +34,10 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
         // That of a killed run would not start again.
         await new StackObjects(api, BuiltInRegistry.Stack).RemoveServiceAsync(Name, cancellation);
         var credentials = await registry.CredentialsAsync(cancellation);
-        await using var job = await NodeJob.StartAsync(api, BuiltInRegistry.Stack, Name, spec, credentials, cancellation);
+        await using var job = await NodeJob.StartAsync(api, BuiltInRegistry.Stack, Name, spec, credentials);
         var ids = nodes.Select(node => node.ID).ToHashSet();
-        var poller = new Poller(TimeProvider.System, Timeout) { Interval = TimeSpan.FromSeconds(2) };
-        var ended = await job.WaitAsync(node => ids.Contains(node.ID), poller, cancellation);
+        var wait = new TaskWait(api, Timeout) { Interval = TimeSpan.FromSeconds(2) };
+        var ended = await job.WaitAsync(node => ids.Contains(node.ID), wait, cancellation);
         var removed = await job.ReadOutputAsync(reason => report($"note: the list of images is incomplete: {reason}"), cancellation);
         return [.. nodes.Select(node => new PrunedNode(node.Description.Hostname, [.. removed[node.ID]], ErrorOf(ended[node.ID])))];
     }

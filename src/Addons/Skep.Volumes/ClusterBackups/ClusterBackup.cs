@@ -30,7 +30,8 @@ public sealed class ClusterBackup(VolumeContext context, ClusterStorage storage)
         await leases.LockDataAsync([Repository], context.Timeout, cancellation);
         try
         {
-            return await leases.KeepDuringAsync(SaveAsync, cancellation);
+            await using var renewal = leases.Renew(cancellation);
+            return await SaveAsync(renewal.Token);
         }
         catch (CommandException e)
         {

@@ -21,7 +21,11 @@ public sealed class VolumeConfirmation(VolumeContext context)
     {
         var results = new List<Confirmed>();
         foreach (var batch in volumes.Order(StringComparer.Ordinal).Chunk(BatchSize))
-            results.AddRange(await DataLock.RunAsync(context, Activity, batch, locked => RunLockedAsync(batch, locked), cancellation));
+        {
+            await using var command = new VolumeCommand(context, Activity);
+            await command.BeginAsync(batch.ToHashSet(), cancellation);
+            results.AddRange(await RunLockedAsync(batch, command.Token));
+        }
         return results;
     }
 

@@ -1,4 +1,5 @@
 using Skep.Planning.Specs;
+using Skep.Stacks;
 using Skep.Stacks.Engine;
 
 namespace Skep.Volumes.Helpers;
@@ -61,23 +62,10 @@ internal sealed class HelperLeftovers(DeployContext context)
             var isHelper = service.Spec.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
             bool IsActive(Types.Task task) =>
                 task.IsWanted() && (isHelper ? !task.HasEnded() && task.NodeID.Length > 0 : task.Status.State == TaskState.Preparing);
-            if (!IsOld(service.CreatedAt?.ToDateTimeOffset()) || (await TasksAsync(service, cancellation)).Any(IsActive))
+            if (!IsOld(service.CreatedAt?.ToDateTimeOffset()) || (await _api.TasksOfAsync([service.ID], cancellation)).Any(IsActive))
                 return true;
         }
         return false;
-    }
-
-    /// <summary>Managers refuse to list the tasks of a service that its command has just removed.</summary>
-    private async Task<IReadOnlyList<Types.Task>> TasksAsync(Types.Service service, CancellationToken cancellation)
-    {
-        try
-        {
-            return await _api.Tasks.ListAsync(cancellation, Filter.Service(service.ID));
-        }
-        catch (DockerException e) when (e.IsNotFound)
-        {
-            return [];
-        }
     }
 
     private bool IsOld(DateTimeOffset? created) => context.Clock.GetUtcNow() - created > MinAge;

@@ -16,6 +16,12 @@ internal sealed class HelperServices(
 
     private const int MaxAttempts = 3;
 
+    /// <summary>A node may have to get the image first.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly DockerApi _api = context.Api;
     private readonly StackObjects _objects = VolumeProgram.Objects(context.Api);
     private readonly HelperLeftovers _leftovers = new(context);
@@ -26,9 +32,6 @@ internal sealed class HelperServices(
     public async Task<IHelperConnection> StartAsync(HelperSpec spec, CancellationToken cancellation)
     {
         var program = await ProgramAsync(cancellation);
-        // Only restic needs them, and their config outlives the helper.
-        if (spec.Repositories.Count == 0)
-            program = program with { TrustedCertificates = null };
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -87,7 +90,7 @@ internal sealed class HelperServices(
         {
             try
             {
-                await _objects.RemoveServiceAsync(name, CancellationToken.None);
+                await _api.Services.EnsureDeletedAsync(fullName, CancellationToken.None);
                 foreach (var secret in secrets)
                     await _leftovers.RemoveUnusedSecretAsync(secret.SecretID);
             }
@@ -106,8 +109,11 @@ internal sealed class HelperServices(
             secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
             spec.TaskTemplate.ContainerSpec.Secrets!.AddRange(secrets);
             spec.TaskTemplate.Networks = [new() { Target = network }];
+            // Only restic needs them, and their config outlives the helper.
+            if (helper.Repositories.Count > 0)
+                await program.AddCertificatesAsync(_api, spec.TaskTemplate.ContainerSpec, cancellation);
             var stream = await ConnectAsync(program, fullName, key, HelperSockets.Client,
-                () => program.StartAsync(_api, name, spec, cancellation), cancellation);
+                () => StartJobAsync(program, name, spec, cancellation), cancellation);
             var connection = new HelperConnection(stream, new(fullName, key.Text), RemoveAsync);
             foreach (var location in helper.Repositories.Where(location => location.Record is null))
                 await connection.AskAsync(new HelperRequest.AddRepository(location.Volume, location.Settings), new(), cancellation);
@@ -118,6 +124,18 @@ internal sealed class HelperServices(
             await RemoveAsync();
             throw;
         }
+    }
+
+    /// <exception cref="TaskStartException">Its task does not start.</exception>
+    private async Task StartJobAsync(VolumeProgram program, string name, Types.ServiceSpec spec, CancellationToken cancellation)
+    {
+        var job = await NodeJob.StartAsync(_api, VolumeProgram.Stack, name, spec, program.Credentials);
+        var wait = new TaskWait(context, StartTimeout) { Interval = PollInterval };
+        if (await job.UntilStartedAsync(wait, SchedulingTimeout, cancellation) && !job.FirstTask!.HasEnded())
+            return;
+        var node = job.FirstTask is { NodeID: [_, ..] id } ? await _api.Nodes.GetAsync(id, cancellation) : null;
+        var place = node is null ? "" : $" on {node.Description.Hostname}";
+        throw new TaskStartException($"{spec.Name} does not start{place}: {job.State}", job.FirstTask);
     }
 
     /// <summary>Tells the snapshots and locks of this cluster from those of another one with the same storage.</summary>

@@ -47,19 +47,18 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         await using var leases = new Leases(context, "skep volume import");
         await leases.LockDataAsync([plan.Volume], timeout, cancellation);
         await leases.LockVolumesAsync([plan.Volume], timeout, cancellation);
-        return await leases.KeepDuringAsync(async locked =>
-        {
-            await helpers.RemoveAsync([plan.Volume], locked);
-            await using var writers = new PlainWriters(volumes, locked);
-            if (plan.Copies.Contains(plan.Hostname))
-                writers.Watch(plan.Node, [plan.Volume]);
-            await using var receiver = await Helper.StartAsync(
-                volumes, new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)], HasKeptCopies = replaces }, locked);
-            await writers.RefuseAsync();
-            var result = await ImportAsync(plan, folder, receiver, helpers, locked);
-            await new ProjectJobs(volumes).MakeDueAsync((await ReadAsync(locked)).UsersOf(plan.Volume), _ => null, locked);
-            return result;
-        }, cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        var locked = renewal.Token;
+        await helpers.RemoveAsync([plan.Volume], locked);
+        await using var writers = new PlainWriters(volumes, locked);
+        if (plan.Copies.Contains(plan.Hostname))
+            writers.Watch(plan.Node, [plan.Volume]);
+        await using var receiver = await Helper.StartAsync(
+            volumes, new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)], HasKeptCopies = replaces }, locked);
+        await writers.RefuseAsync();
+        var result = await ImportAsync(plan, folder, receiver, helpers, locked);
+        await new ProjectJobs(volumes).MakeDueAsync((await ReadAsync(locked)).UsersOf(plan.Volume), _ => null, locked);
+        return result;
     }
 
     /// <summary>With running services, an import is a restore whose data comes from this machine.</summary>
@@ -71,18 +70,19 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             throw new CommandException(
                 $"{place.ServiceNames} uses {plan.Volume} on {place.From.Description.Hostname}. "
                 + $"To import there, add --node {place.From.Description.Hostname}");
-        PassResult? result = null;
-        async Task ReceiveAsync(CancellationToken locked)
+        await using var command = new VolumeCommand(volumes, VolumeRestore.Activity);
+        await command.BeginAsync([place], cancellation);
+        PassResult result;
+        var spec = new HelperSpec(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)] };
+        await using (var receiver = await Helper.StartAsync(volumes, spec, command.Token))
         {
-            await using var receiver = await Helper.StartAsync(
-                volumes, new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)] }, locked);
-            var disk = await receiver.AskAsync(new HelperRequest.Inspect(), locked);
+            var disk = await receiver.AskAsync(new HelperRequest.Inspect(), command.Token);
             disk.Require(folder.Size + disk.Of(plan.Volume).Allocated, plan.Node, "the folder and a copy of the present data");
-            result = await CopyAsync(plan, folder, receiver, helpers, locked);
+            result = await CopyAsync(plan, folder, receiver, helpers, command.Token);
         }
         var sources = new Dictionary<string, RestoreSource> { [plan.Volume] = new RestoreSource.Received() };
-        await new VolumeRestore(volumes) { Receive = ReceiveAsync }.RunAsync([new(place, sources)], cancellation);
-        return result!;
+        await new VolumeRestore(volumes).RunAsync(command, [new(place, sources)]);
+        return result;
     }
 
     private async Task<PassResult> ImportAsync(

@@ -34,7 +34,7 @@ internal sealed class ImageTrial(VolumeContext context)
             var credentials = await context.Deploy.FindCredentials(registry, cancellation);
             var spec = SpecOf(service, plan);
             var timeout = PriorityLabel.SchedulingTimeout(spec.Labels, SchedulingTimeout);
-            await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, spec, credentials, cancellation);
+            await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, spec, credentials);
             await WaitAsync(job, service.Name, plan.To.Description.Hostname, timeout, cancellation);
         }
     }
@@ -64,9 +64,9 @@ internal sealed class ImageTrial(VolumeContext context)
 
     private async Task WaitAsync(NodeJob trial, string service, string node, TimeSpan timeout, CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock, timeout); ; await poller.NextAsync(cancellation))
+        for (var wait = new TaskWait(context.Deploy, timeout); ;)
         {
-            if (await trial.TasksAsync(cancellation) is not [{ Status: var status, DesiredState: var wanted } task, ..])
+            if (await trial.NextAsync(wait, cancellation) is not [{ Status: var status, DesiredState: var wanted } task, ..])
                 continue;
             switch (status.State)
             {
@@ -74,7 +74,7 @@ internal sealed class ImageTrial(VolumeContext context)
                     throw new NodeRefusalException(
                         $"{node} cannot run {service}: {status.Err}")
                     { LacksImage = task.LacksImage() };
-                case TaskState.Pending when poller.HasTimedOut:
+                case TaskState.Pending when wait.HasTimedOut:
                     throw new NodeRefusalException($"{service} cannot be scheduled on {node}: {status.Err}",
                         $"Make room there, or choose another node. See: docker node ps {node}");
                 case TaskState.Pending when status.Err.Length > 0:

@@ -27,9 +27,10 @@ internal sealed class MoveRecords(VolumeContext context)
 
     private async Task WriteAsync(IEnumerable<string> volumes, Func<string, VolumeRecord?, VolumeRecord?> change)
     {
-        var records = await ReadAsync(context.Api, CancellationToken.None);
+        IReadOnlyDictionary<string, VolumeRecord>? records = null;
         foreach (var volume in volumes.Distinct())
         {
+            records ??= await ReadAsync(context.Api, CancellationToken.None);
             var old = records.GetValueOrDefault(volume);
             if (change(volume, old) is { } record && record != old)
                 await _store.WriteAsync(volume, record, CancellationToken.None);

@@ -13,8 +13,11 @@ internal sealed record Pause(
         where note is not null && service.Spec.Mode.Replicated is not null
         select (service, note);
 
-    /// <summary>Whether the data may be half restored.</summary>
-    public bool IsRestoring => Users.Any(PauseNote.IsMixed) || Records.Any(record => record.IsRestoring);
+    /// <summary>The phase whose undo applies. A restore in place that is past its swap needs the same undo as before it.</summary>
+    public VolumePhase Phase =>
+        Users.Any(PauseNote.IsMixed) || Records.Any(record => record.IsRestoring) ? VolumePhase.Swapping
+        : Target is null ? VolumePhase.Stopped
+        : VolumePhase.Starting;
 
     /// <summary>The volume that the restore was for.</summary>
     public string Restored =>

@@ -2,7 +2,7 @@ using Skep.Stacks.Records;
 
 namespace Skep.Volumes.Moving;
 
-/// <summary>Ends the pauses of commands that have failed or were killed. See <see cref="ServicePause"/>.</summary>
+/// <summary>Ends the pauses of commands that have failed or were killed. See <see cref="VolumePhase"/>.</summary>
 public sealed class PauseRecovery(VolumeContext context)
 {
     private const int MaxAttempts = 10;
@@ -16,7 +16,7 @@ public sealed class PauseRecovery(VolumeContext context)
     /// <param name="volumes">Null for all.</param>
     public async Task RunAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)
     {
-        foreach (var pause in (await FindAsync(volumes, cancellation)).Where(pause => !pause.IsRestoring))
+        foreach (var pause in (await FindAsync(volumes, cancellation)).Where(pause => pause.Phase != VolumePhase.Swapping))
         {
             var names = pause.Names.ToHashSet();
             await using var leases = new Leases(context.Deploy, "skep volume");
@@ -28,17 +28,13 @@ public sealed class PauseRecovery(VolumeContext context)
             {
                 continue;
             }
-            await leases.KeepDuringAsync(async locked =>
-            {
-                if ((await FindAsync(names, locked)).All(found => found.IsRestoring))
-                    return false;
-                // This also waits for a command of release 0.2.0, which holds no lease.
-                await context.Helpers.RemoveAsync(names, locked);
-                foreach (var outcome in await ResumeAsync(names, leases))
-                    context.Report("cleaned up after an interrupted command on the "
-                        + $"volume {string.Join(", ", pause.Names)}: {outcome}");
-                return true;
-            }, cancellation);
+            await using var renewal = leases.Renew(cancellation);
+            if ((await FindAsync(names, renewal.Token)).All(found => found.Phase == VolumePhase.Swapping))
+                continue;
+            // This also waits for a command of release 0.2.0, which holds no lease.
+            await context.Helpers.RemoveAsync(names, renewal.Token);
+            foreach (var outcome in await ResumeAsync(names, leases))
+                context.Report($"cleaned up after an interrupted command on the volume {string.Join(", ", pause.Names)}: {outcome}");
         }
     }
 
@@ -67,7 +63,7 @@ public sealed class PauseRecovery(VolumeContext context)
     {
         var stopped = pause.Stopped.ToList();
         var names = stopped.Count == 0 ? "its services" : string.Join(", ", stopped.Select(one => one.Service.Spec.Name));
-        if (pause.IsRestoring)
+        if (pause.Phase == VolumePhase.Swapping)
             return $"The data may be half restored, so {names} cannot start. "
                 + $"Repeat the restore with the same options. For the newest backup: skep volume restore {pause.Restored}";
 
@@ -86,7 +82,7 @@ public sealed class PauseRecovery(VolumeContext context)
                 await _places.WaitUntilStoppedAsync(service.ID, service.Spec.Name, CancellationToken.None);
             await leases.KeepAsync(CancellationToken.None);
             var constraints = target is null ? note.Before : MovePlan.ConstraintsOn(target, note.Before);
-            await _places.StartAsync(service.ID, constraints, note.Replicas, CancellationToken.None);
+            await _places.StartAsync(service.ID, constraints, note.Replicas);
         }
         var records = await MoveRecords.ReadAsync(context.Api, CancellationToken.None);
         var home = records.GetValueOrDefault(pause.Volumes[0].Source);
@@ -94,7 +90,7 @@ public sealed class PauseRecovery(VolumeContext context)
             await _places.PlaceJobsAsync(pause.Users.Where(job => IsPinnedElsewhere(job, home)), home.NodeId);
         await _records.UpdateAsync(pause.Names, record => record with { IsHeld = false });
         foreach (var (service, _) in stopped)
-            await _places.FinishAsync(service.ID, CancellationToken.None);
+            await _places.FinishAsync(service.ID);
 
         var place = home is null ? "" : $" on {home.Hostname}";
         return target is null ? $"{names} can run{place} as before" : $"{names} already had its data{place}, and stays there";

@@ -1,30 +1,55 @@
-using System.Collections.Concurrent;
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
 using Skep.Planning.Starting;
-using Skep.Stacks.Engine;
+using Skep.Stacks;
+using Skep.Stacks.Records;
 
 namespace Skep.Volumes.Moving;
-
-/// <summary>A node cannot pull a service's image, so no task has touched the data.</summary>
-internal sealed class MissingImageException(string message) : CommandException(message);
 
 internal sealed class StopTimeoutException(string message) : CommandException(message);
 
 /// <summary>Stops services, and starts them elsewhere. Each step is one change, after which the service's label says how to go on.</summary>
 internal sealed class ServicePlaces(VolumeContext context)
 {
-    private const int MaxFailures = 3;
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    /// <summary>Short, because each wait counts as downtime.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly DockerApi _api = context.Api;
 
-    /// <summary>Tasks from before the stop, whose failures are over.</summary>
-    private readonly ConcurrentDictionary<string, bool> _former = [];
+    /// <summary>Pins services that could run anywhere to the node with their data. Their tasks go on.</summary>
+    public async Task PinAsync(MovePlan plan, CancellationToken cancellation)
+    {
+        IEnumerable<MovedService> Unpinned() => plan.Services.Where(service => !service.Before.SequenceEqual(service.Constraints));
+        if (!Unpinned().Any() && plan.Volumes.Where(VolumeRecord.AppliesTo).All(mount => plan.Records.ContainsKey(mount.Source)))
+            return;
+        await using var leases = new Leases(context.Deploy, "skep volume");
+        await leases.LockVolumesAsync(plan.Names, context.Timeout, cancellation);
+        plan = await plan.RefreshAsync(_api, cancellation);
+        await new MoveRecords(context).PlaceAsync(plan.Volumes.Where(mount => !plan.Records.ContainsKey(mount.Source)), plan.From);
+        foreach (var service in Unpinned())
+            await PlaceAsync(service.Service.ID, service.Before, cancellation);
+    }
+
+    /// <summary>A container of skep run cannot be stopped and started again.</summary>
+    public async Task RefuseOneOffsAsync(IReadOnlySet<string> volumes, CancellationToken cancellation)
+    {
+        foreach (var service in await _api.Services.ListAsync(cancellation, Filter.Label(OneOff.ServiceLabel)))
+        {
+            if (service.Spec.TaskTemplate.Sources().FirstOrDefault(volumes.Contains) is { } volume
+                && await TasksAsync(service.ID, cancellation) is var tasks
+                && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
+            {
+                throw new CommandException($"a container of skep run uses {volume}. Try again when it has ended, or stop it: "
+                    + $"docker service rm {service.Spec.Name}");
+            }
+        }
+    }
 
     /// <summary>Stops a service, wherever it runs, and waits until no task of it is left. It then belongs to the node where it was.</summary>
     /// <exception cref="CommandException">It does not stop in time.</exception>
-    public async Task StopAsync(MovedService service, PauseNote note, CancellationToken cancellation)
+    public async Task StopAsync(MovePlan plan, MovedService service, CancellationToken cancellation)
     {
+        var note = new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before);
         await _api.Services.UpdateAsync(service.Service.ID, spec =>
         {
             spec.Mode.Replicated!.Replicas = 0;
@@ -37,14 +62,10 @@ internal sealed class ServicePlaces(VolumeContext context)
     /// <exception cref="StopTimeoutException">It does not stop in time.</exception>
     public async Task WaitUntilStoppedAsync(string service, string name, CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
+        var wait = new TaskWait(context.Deploy, context.Timeout) { Interval = PollInterval };
+        while (await AnyRunsAsync(await wait.NextAsync(service, cancellation), cancellation))
         {
-            var tasks = await TasksAsync(service, cancellation);
-            foreach (var task in tasks)
-                _former[task.ID] = true;
-            if (!await AnyRunsAsync(tasks, cancellation))
-                return;
-            if (poller.Elapsed > context.Timeout)
+            if (wait.HasTimedOut)
             {
                 throw new StopTimeoutException($"{name} did not stop within {context.Timeout.TotalSeconds:0} s. "
                     + $"See: docker service ps {name}");
@@ -52,26 +73,48 @@ internal sealed class ServicePlaces(VolumeContext context)
         }
     }
 
-    /// <summary>Whether a node has a task of it that has not ended.</summary>
-    public async Task<bool> HasTaskOnNodeAsync(string service, CancellationToken cancellation) =>
-        await AnyRunsAsync([.. (await TasksAsync(service, cancellation)).Where(task => task.NodeID.Length > 0)], cancellation);
+    /// <exception cref="CommandException">Something writes to the data after all.</exception>
+    public async Task CheckStoppedAsync(IEnumerable<MovePlan> plans, CancellationToken cancellation)
+    {
+        foreach (var service in plans.SelectMany(plan => plan.Users))
+        {
+            var onNodes = (await TasksAsync(service.ID, cancellation)).Where(task => task.NodeID.Length > 0);
+            if (await AnyRunsAsync(onNodes, cancellation))
+                throw new CommandException($"{service.Spec.Name} was started meanwhile, and uses the data. "
+                    + "It must stay stopped during the copy: try again");
+        }
+    }
 
     /// <summary>Whether each service has a task that runs.</summary>
     public async Task<bool> AreRunningAsync(IEnumerable<MovedService> services, CancellationToken cancellation)
     {
         foreach (var service in services.Where(service => service.Replicas > 0))
         {
-            if (!(await TasksAsync(service.Service.ID, cancellation)).Any(IsRunning))
+            if (!(await TasksAsync(service.Service.ID, cancellation)).Any(task => task.IsRunning()))
                 return false;
         }
         return true;
     }
 
+    /// <summary>While the data may be half restored, only a complete restore starts the services.</summary>
+    public async Task MarkRestoringAsync(MovePlan plan, bool isRestoring)
+    {
+        foreach (var service in plan.Services)
+        {
+            await _api.Services.UpdateAsync(service.Service.ID, spec =>
+            {
+                if (isRestoring)
+                    (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Group.Volume;
+                else
+                    spec.Labels?.Remove(VolumeLabels.Restoring);
+            }, CancellationToken.None);
+        }
+    }
+
     /// <summary>Starts a service where the constraints let it run.</summary>
     /// <param name="isFirstStart">Whether its data is new to it, so that it may need the whole timeout.</param>
     /// <returns>Its replicas. If somebody has scaled it up meanwhile, it keeps that number.</returns>
-    public async Task<ulong> StartAsync(
-        string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation, bool isFirstStart = false)
+    public async Task<ulong> StartAsync(string service, IReadOnlyList<string> constraints, ulong replicas, bool isFirstStart = false)
     {
         var started = replicas;
         await _api.Services.UpdateAsync(service, spec =>
@@ -81,87 +124,33 @@ internal sealed class ServicePlaces(VolumeContext context)
             if (isFirstStart && spec.TaskTemplate.ContainerSpec is { } container)
                 spec.TaskTemplate.ContainerSpec = StartPeriods.Extend(container, context.Timeout);
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
-        }, cancellation);
+        }, CancellationToken.None);
         return started;
+    }
+
+    /// <summary>Has the jobs among these services follow their volumes.</summary>
+    public async Task PlaceJobsAsync(IEnumerable<Types.Service> services, string node)
+    {
+        foreach (var job in services.Where(service => service.Spec.Mode.ReplicatedJob is not null))
+            await PlaceAsync(job.ID, MovePlan.ConstraintsOn(node, job.Spec.Constraints()), CancellationToken.None);
+    }
+
+    /// <summary>Says that nothing is left to do.</summary>
+    public async Task FinishAsync(string service)
+    {
+        await _api.Services.UpdateAsync(service, spec => spec.Labels?.Remove(VolumeLabels.Pause), CancellationToken.None);
+        // A rollback returns to the previous spec. That must not be the pause's, which may lead to the former node and to old data.
+        var previous = (await _api.Services.GetAsync(service, CancellationToken.None)).PreviousSpec;
+        if (previous?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
+            await _api.Services.UpdateAsync(service, _ => { }, CancellationToken.None);
     }
 
     public Task PlaceAsync(string service, IReadOnlyList<string> constraints, CancellationToken cancellation) =>
         _api.Services.UpdateAsync(
             service, spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
 
-    /// <summary>Has the jobs among these services follow their volumes.</summary>
-    public async Task PlaceJobsAsync(IEnumerable<Types.Service> services, string node)
-    {
-        foreach (var job in services.Where(service => service.Spec.Mode.ReplicatedJob is not null))
-            await PlaceAsync(job.ID, MovePlan.ConstraintsOn(node, job.Spec.TaskTemplate.Placement?.Constraints ?? []), CancellationToken.None);
-    }
-
-    /// <summary>Says that nothing is left to do.</summary>
-    public async Task FinishAsync(string service, CancellationToken cancellation)
-    {
-        await _api.Services.UpdateAsync(service, spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
-        // A rollback returns to the previous spec. That must not be the pause's, which may lead to the former node and to old data.
-        if ((await _api.Services.GetAsync(service, cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
-            await _api.Services.UpdateAsync(service, _ => { }, cancellation);
-    }
-
-    /// <summary>Waits until all tasks run well.</summary>
-    /// <param name="monitor">How long a task without a health check must run.</param>
-    /// <returns>The timestamp since which they run.</returns>
-    /// <exception cref="CommandException">They fail, or take too long.</exception>
-    public async Task<long> WaitUntilRunningAsync(
-        string service, string name, ulong replicas, TimeSpan monitor, CancellationToken cancellation)
-    {
-        var (clock, began) = (context.Clock, context.Clock.GetTimestamp());
-        var poller = new Poller(clock, context.Timeout) { Interval = PollInterval };
-        for (var (seen, since) = ("", began); replicas > 0; await poller.NextAsync(cancellation))
-        {
-            IReadOnlyList<Types.Task> tasks;
-            try
-            {
-                tasks = await TasksAsync(service, cancellation);
-            }
-            catch (CommandException) when (!poller.HasTimedOut)
-            {
-                // Managers that are silent say nothing against the service, which may take writes already.
-                continue;
-            }
-            var running = tasks.Where(IsRunning).ToList();
-            if (string.Join(' ', running.Select(task => task.ID).Order(StringComparer.Ordinal)) is var ids && ids != seen)
-                (seen, since) = (ids, clock.GetTimestamp());
-            var hasHealthChecks = running.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..]);
-            if (running.Count >= (int)replicas && (hasHealthChecks || clock.GetElapsedTime(since) > monitor))
-                return since;
-            var recent = tasks.Where(task => !(_former.ContainsKey(task.ID) && task.HasEnded()));
-            await CheckStartAsync(context, name, [.. recent], poller.HasTimedOut);
-        }
-        return began;
-    }
-
-    /// <param name="tasks">Those of a service that does not run yet, without failures that do not count.</param>
-    /// <exception cref="CommandException">There is no point in waiting any longer.</exception>
-    public static async Task CheckStartAsync(VolumeContext context, string name, IReadOnlyList<Types.Task> tasks, bool hasTimedOut)
-    {
-        var failed = tasks.Where(task => task.HasEnded() && task.Status.State != TaskState.Shutdown)
-            .OrderByDescending(task => task.CreatedAt).ToList();
-        if (failed.Count > 0 && failed.TrueForAll(TaskErrors.LacksImage))
-            throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
-        if (failed.Count < MaxFailures && !hasTimedOut)
-            return;
-        List<Types.Task> suspects = [.. failed, .. tasks.Where(task => task.IsWanted())];
-        var state = suspects.Exists(task => task.Status.State == TaskState.Starting) ? "still unhealthy" : "not ready";
-        var error = suspects.Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0)
-            ?? (failed.Count > 0 ? "it exits" : $"it is {state} after {context.Timeout.TotalSeconds:0} s");
-        throw new CommandException($"{name} does not run: {error}")
-        {
-            Details = suspects.Find(task => task.HasStarted()) is { } last ? await TaskLog.TailAsync(context.Deploy, last.ID) : [],
-        };
-    }
-
-    private static bool IsRunning(Types.Task task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
-
     /// <summary>Whether one has not ended. A node that is lost will not say it of its tasks, so they do not count. Nor do held ones.</summary>
-    private async Task<bool> AnyRunsAsync(IReadOnlyList<Types.Task> tasks, CancellationToken cancellation)
+    private async Task<bool> AnyRunsAsync(IEnumerable<Types.Task> tasks, CancellationToken cancellation)
     {
         var running = tasks.Where(task => !task.HasEnded())
             .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.IsHeld != true).ToList();

@@ -39,19 +39,18 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         await using var leases = new Leases(context.Deploy, "skep volume rm");
         await leases.LockDataAsync([volume], context.Timeout, cancellation);
         await leases.LockVolumesAsync([volume], context.Timeout, cancellation);
-        return await leases.KeepDuringAsync(async locked =>
-        {
-            if (Locate(volume, place.ID, await VolumeMap.ReadAsync(context.Api, locked)).IsCurrent != isCurrent)
-                throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted. See: skep volume ls");
-            await context.Helpers.RemoveAsync([volume], locked);
-            await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
-            if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !isCurrent)
-                throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
-            if (isCurrent)
-                await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
-            await new MoveRecords(context).UpdateAsync([volume], other => other with { Diverged = other.Diverged.Without(name) });
-            return name;
-        }, cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        var locked = renewal.Token;
+        if (Locate(volume, place.ID, await VolumeMap.ReadAsync(context.Api, locked)).IsCurrent != isCurrent)
+            throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted. See: skep volume ls");
+        await context.Helpers.RemoveAsync([volume], locked);
+        await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
+        if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !isCurrent)
+            throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
+        if (isCurrent)
+            await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
+        await new MoveRecords(context).UpdateAsync([volume], other => other with { Diverged = other.Diverged.Without(name) });
+        return name;
     }
 
     /// <param name="id">That of a snapshot, or the name of a kept copy.</param>
@@ -67,7 +66,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             return name;
         await using var leases = new Leases(context.Deploy, "skep volume rm");
         await leases.LockDataAsync([volume], context.Timeout, cancellation);
-        await leases.KeepDuringAsync(locked => browser.Helper.AskAsync(request, locked, $"deleting {id}"), cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        await browser.Helper.AskAsync(request, renewal.Token, $"deleting {id}");
         if (request is Forget && (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume) is { } record)
         {
             var newest = (await browser.ReadAsync(volume, cancellation)).Newest;

@@ -49,7 +49,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         await leases.LockProjectAsync(project, options.Timeout, cancellation);
         if ((await engine.ReleasesAsync(project, cancellation)).NextNumber != history.NextNumber)
             throw new CommandException($"{project} was deployed meanwhile, so nothing was changed. Try again");
-        return await leases.KeepDuringAsync(locked => ApplyAsync(plan, restores, choice?.Id, history.Current, locked), cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        return await ApplyAsync(plan, restores, choice?.Id, history.Current, renewal.Token);
     }
 
     /// <summary>For a restore that has failed: the command that brings the snapshot's release too, if another one runs.</summary>
@@ -101,8 +102,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         DeployPlan plan, IReadOnlyList<RestorePlan> restores, string? snapshot, Release? former, CancellationToken cancellation)
     {
         var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
-        var (target, pause) = (plan.Restores!.Number, new RollbackPause(context, plan, users));
-        var restore = new VolumeRestore(context) { BeforeStop = stop => pause.StopAsync(snapshot, stop) };
+        var (target, pause) = (plan.Restores!.Number, new RollbackPause(context, plan, users, snapshot));
+        var restore = new VolumeRestore(context) { Rollback = pause };
         var wayBack = $"To find the kept copy from before the first attempt: skep volume snapshots {restores[0].Place.Group.Volume}";
         var retry = RollbackStop.Command(project, target, snapshot);
         RestoreResult? result = null;

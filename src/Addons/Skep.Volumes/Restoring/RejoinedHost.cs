@@ -1,3 +1,4 @@
+using Skep.Stacks;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 
@@ -31,12 +32,9 @@ public static class RejoinedHost
         // A node that has just died still counts as ready.
         await Helper.InspectAsync(context, node, places[0].Volumes, cancellation);
         var services = places.SelectMany(place => place.Services).ToList();
-        for (var poller = new Poller(context.Clock, context.Timeout); !poller.HasTimedOut; await poller.NextAsync(cancellation))
-        {
-            if (await new ServicePlaces(context).AreRunningAsync(services, cancellation))
-                return true;
-            context.Show($"waiting for the services on {node.Description.Hostname}");
-        }
-        throw new CommandException($"{node.Description.Hostname} has its data, but its services do not run. See: skep status");
+        var (wait, host) = (new TaskWait(context.Deploy, context.Timeout), node.Description.Hostname);
+        while (!await wait.NextAsync(() => new ServicePlaces(context).AreRunningAsync(services, cancellation), cancellation))
+            wait.ShowOrFail($"waiting for the services on {host}", $"{host} has its data, but its services do not run. See: skep status");
+        return true;
     }
 }

@@ -49,7 +49,7 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     /// <summary>If it undoes a failed restore: the records from before that restore.</summary>
     internal IReadOnlyDictionary<string, VolumeRecord>? FormerRecords { get; init; }
 
-    /// <inheritdoc cref="ServicePause.NewData"/>
+    /// <summary>What is known of the data that each volume gets.</summary>
     internal IEnumerable<(string Volume, FirstStart State)> NewData =>
         from volume in Sources.Count > 0 ? Sources.Keys : Place.Stays && FormerRecords is not null ? [] : Place.Names
         select (volume, FormerRecords is null ? FirstStart.Pending : FormerRecords.GetValueOrDefault(volume)?.FirstStart ?? default);
@@ -60,6 +60,9 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
 
     /// <summary>False if the services keep their data, as on a host that has rejoined.</summary>
     internal bool ReplacesData => Sources.Count > 0 || Place.From.Description.Hostname != Place.To.Description.Hostname;
+
+    /// <summary>Whether a half-done swap would leave the current data half restored, or its volumes from different moments.</summary>
+    internal bool NeedsMark(bool isAlone) => Place.IsMixed || (Sources.Count > 0 && (Place.Stays || !isAlone));
 
     /// <summary>The release under which the oldest snapshot was made; null if that is not known.</summary>
     internal static Release? ReleaseOf(IEnumerable<RestorePlan> plans, ReleaseHistory history) =>

@@ -12,27 +12,27 @@ public sealed class RestoreTest(VolumeContext context)
 {
     /// <returns>What was found, for the user.</returns>
     /// <exception cref="CommandException">The backups do not restore, or the services do not get healthy with them.</exception>
-    public Task<string> RunAsync(BackupJob job, CancellationToken cancellation)
+    public async Task<string> RunAsync(BackupJob job, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(job);
-        return DataLock.RunAsync(context, "skep volume verify", [job.Plan], async locked =>
+        await using var command = new VolumeCommand(context, "skep volume verify");
+        await command.BeginAsync([job.Plan], cancellation);
+        var locked = command.Token;
+        var records = job.Locations.Select(location => location.Record).OfType<BackupRecord>().ToList();
+        try
         {
-            var records = job.Locations.Select(location => location.Record).OfType<BackupRecord>().ToList();
-            try
-            {
-                var time = await TestAsync(job, locked);
-                foreach (var record in records)
-                    await record.NoteAsync(context.Api, locked, (VolumeLabels.Verified, context.Now), (VolumeLabels.VerifyFailure, null));
-                return $"{job.Plan.VolumeNames}: the backup of {Snapshot.Format(time)} was restored successfully"
-                    + (job.Plan.Services.Count > 0 ? $", and {job.Plan.ServiceNames} ran with it" : "");
-            }
-            catch (CommandException e) when (e is not LeaseBusyException && !locked.IsCancellationRequested)
-            {
-                foreach (var record in records)
-                    await record.NoteAsync(context.Api, locked, (VolumeLabels.VerifyFailure, new BackupFailure(context.Now, e.Message)));
-                throw;
-            }
-        }, cancellation);
+            var time = await TestAsync(job, locked);
+            foreach (var record in records)
+                await record.NoteAsync(context.Api, locked, (VolumeLabels.Verified, context.Now), (VolumeLabels.VerifyFailure, null));
+            return $"{job.Plan.VolumeNames}: the backup of {Snapshot.Format(time)} was restored successfully"
+                + (job.Plan.Services.Count > 0 ? $", and {job.Plan.ServiceNames} ran with it" : "");
+        }
+        catch (CommandException e) when (e is not LeaseBusyException && !locked.IsCancellationRequested)
+        {
+            foreach (var record in records)
+                await record.NoteAsync(context.Api, locked, (VolumeLabels.VerifyFailure, new BackupFailure(context.Now, e.Message)));
+            throw;
+        }
     }
 
     /// <returns>The moment that the backups show.</returns>

@@ -27,11 +27,8 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         // All twins share one network, on which those of two projects could mistake each other.
         await using var leases = new Leases(context.Deploy, "skep volume verify");
         await leases.LockHelpersAsync(VolumeProgram.Stack, context.Timeout, cancellation);
-        await leases.KeepDuringAsync(async locked =>
-        {
-            await RunTwinsAsync(context.Api, locked);
-            return true;
-        }, cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        await RunTwinsAsync(context.Api, renewal.Token);
     }
 
     private async Task RunTwinsAsync(DockerApi api, CancellationToken cancellation)
@@ -51,7 +48,7 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
                 twins.Add((await api.Services.CreateAsync(spec, cancellation), service.Name));
                 created.Add(new() { ID = twins[^1].Id, Spec = spec });
             }
-            var start = await RestoredStart.OfTwinsAsync(context, [.. plan.Services.Select(one => one.Service)], created, cancellation);
+            var start = await DataStart.OfTwinsAsync(context, [.. plan.Services.Select(one => one.Service)], created, cancellation);
             var awaited = twins.ConvertAll(twin => new StartedService(twin.Id, $"with the restored data, {twin.Name}", Replicas: 1));
             await start.WaitAsync(awaited, VolumeRestore.Monitor, cancellation);
         }

@@ -6,7 +6,7 @@ namespace Skep.Volumes.Restoring;
 
 /// <summary>Stops the services that a rollback with data changes, or whose data it replaces. The release starts them again.</summary>
 /// <param name="users">The names of the services that mount the data.</param>
-internal sealed class RollbackPause(VolumeContext context, DeployPlan plan, IReadOnlySet<string> users)
+internal sealed class RollbackPause(VolumeContext context, DeployPlan plan, IReadOnlySet<string> users, string? snapshot)
 {
     private readonly List<Types.Service> _services =
     [
@@ -19,7 +19,7 @@ internal sealed class RollbackPause(VolumeContext context, DeployPlan plan, IRea
     /// <summary>Whether an interrupted run has stopped the services, and may have replaced the data.</summary>
     public bool IsRepeated => _services.Exists(service => service.Spec.AwaitedRollback() is not null);
 
-    public async Task StopAsync(string? snapshot, CancellationToken cancellation)
+    public async Task StopAsync(CancellationToken cancellation)
     {
         foreach (var service in _services)
         {

@@ -19,6 +19,8 @@ public sealed record RestoreResult(TimeSpan Away, IReadOnlyDictionary<string, st
 /// </summary>
 public sealed class VolumeRestore(VolumeContext context)
 {
+    internal const string Activity = "skep volume restore";
+
     /// <summary>How long tasks must run on restored data, also in a restore test.</summary>
     internal static readonly TimeSpan Monitor = TimeSpan.FromSeconds(10);
 
@@ -33,31 +35,184 @@ public sealed class VolumeRestore(VolumeContext context)
     /// <summary>Whether a swap has begun, and the former data is not back.</summary>
     internal bool HasReplaced { get; private set; }
 
-    /// <summary>Runs first, under the data's lease. See <see cref="RestoreSource.Received"/>.</summary>
-    internal Func<CancellationToken, Task> Receive { get; init; } = _ => Task.CompletedTask;
-
-    /// <summary>Runs when the new data has arrived, before the services stop.</summary>
-    internal Func<CancellationToken, Task> BeforeStop { get; init; } = _ => Task.CompletedTask;
+    /// <summary>In a rollback with data, it stops the release's services once the new data has arrived.</summary>
+    internal RollbackPause? Rollback { get; init; }
 
     /// <exception cref="CommandException">It has failed. The message says what the services do.</exception>
-    public Task<RestoreResult> RunAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation) =>
-        DataLock.RunAsync(context, "skep volume restore", [.. plans.Select(plan => plan.Place)], async locked =>
+    public async Task<RestoreResult> RunAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
+    {
+        await using var command = new VolumeCommand(context, Activity);
+        await command.BeginAsync([.. plans.Select(plan => plan.Place)], cancellation);
+        return await RunAsync(command, plans);
+    }
+
+    /// <param name="command">Has begun, with the places of these plans.</param>
+    internal async Task<RestoreResult> RunAsync(VolumeCommand command, IReadOnlyList<RestorePlan> plans)
+    {
+        foreach (var place in plans.Select(plan => plan.Place).Where(place => !place.Stays))
+            await TryImagesAsync(place, command.Token);
+        List<RestoreRun> runs;
+        PauseResult pause;
+        try
         {
-            await Receive(locked);
-            var (runs, pause) = await RestoreAsync(plans, isReturn: false, locked);
-            var kept = runs.SelectMany(run => run.Kept).ToDictionary(copy => copy.Volume, copy => copy.Name);
-            if (pause.Failure is null || (pause.Failure is MissingImageException && !pause.WereRunning))
-                return new RestoreResult(pause.Away, kept, pause.Failure?.Message) { DueJobs = _jobs.Due };
-            throw new CommandException((await ReturnAsync(runs, pause, locked)).Message) { Details = pause.Failure.Details };
-        }, cancellation);
+            (runs, pause) = await ReplaceDataAsync(command, plans, Replaces);
+        }
+        catch (CommandException) when (command.Phase > VolumePhase.Checking)
+        {
+            var volumes = string.Join(", ", plans.Select(plan => plan.Place.VolumeNames));
+            context.Report(command.Phase >= VolumePhase.Swapping
+                ? $"The data of {volumes} may already be replaced. To find the former data: skep volume ls"
+                : $"This command has not changed the data of {volumes}. To retry, run it again with the same options");
+            throw;
+        }
+        finally
+        {
+            HasReplaced = command.Phase >= VolumePhase.Swapping;
+        }
+        if (pause.Failure is not null && (pause.WereRunning || pause.Failure is not MissingImageException))
+            throw new CommandException(await ReturnAsync(command, runs, pause)) { Details = pause.Failure.Details };
+        var kept = runs.SelectMany(run => run.Kept).ToDictionary(copy => copy.Volume, copy => copy.Name);
+        return new RestoreResult(pause.Away, kept, pause.Failure?.Message) { DueJobs = _jobs.Due };
+    }
 
     /// <summary>Puts the former data back after a restore that stayed on its nodes.</summary>
     internal async Task UndoAsync(IReadOnlyList<RestorePlan> plans, RestoreResult result, CancellationToken cancellation)
     {
-        var kept = result.Kept.Select(copy => new KeptCopy(copy.Key, copy.Value, 0));
-        var back = await PlanReturnAsync(plans, kept, cancellation);
-        await DataLock.RunAsync(context, "skep rollback", back.ConvertAll(plan => plan.Place),
-            locked => RestoreAsync(back, isReturn: true, locked), cancellation);
+        var back = await PlanReturnAsync(plans, result.Kept.Select(copy => new KeptCopy(copy.Key, copy.Value, 0)), cancellation);
+        await using var command = new VolumeCommand(context, "skep rollback");
+        await command.BeginAsync(back.ConvertAll(plan => plan.Place), cancellation);
+        await PutBackAsync(command, back);
+    }
+
+    /// <summary>Goes through all phases once. <see cref="VolumePhase"/> says what a failure or a kill leaves in each.</summary>
+    private async Task<(List<RestoreRun> Runs, PauseResult Pause)> ReplaceDataAsync(
+        VolumeCommand command, IReadOnlyList<RestorePlan> plans, bool replaces)
+    {
+        command.Phase = VolumePhase.Checking;
+        var (places, cancellation) = (plans.Select(plan => plan.Place).ToList(), command.Token);
+        await using var writers = new PlainWriters(context, cancellation);
+        foreach (var plan in plans.Where(plan => plan.ReplacesData))
+        {
+            writers.Watch(plan.Place.From, plan.Place.Names);
+            writers.Watch(plan.Place.To, plan.Sources.Keys);
+        }
+        await using var helpers = await HelperGroup.StartAsync(context, plans.Select(RestoreRun.SpecOf), cancellation);
+        var runs = plans.Select((plan, index) => new RestoreRun(context, plan, helpers[index])).ToList();
+        try
+        {
+            await CheckAsync(runs, replaces, cancellation);
+            await writers.RefuseAsync();
+
+            command.Phase = VolumePhase.Copying;
+            await Task.WhenAll(runs.Select(run => run.PrepareAsync(cancellation)));
+            await (Rollback?.StopAsync(cancellation) ?? Task.CompletedTask);
+
+            await command.StopServicesAsync(places, plans.SelectMany(plan => plan.NewData).ToDictionary());
+            await writers.RefuseAsync();
+            await MarkJobsAsync(plans, command.Token);
+            var (keptName, isAnyKept) = (KeptCopy.NameAt(context.Now), runs.Exists(run => run.HasPresentData));
+            await Task.WhenAll(runs.Select(run => run.KeepAsync(keptName, isAnyKept, command.Token)));
+            await new ServicePlaces(context).CheckStoppedAsync(places, command.Token);
+
+            var marked = plans.Where(plan => plan.NeedsMark(isAlone: plans.Count == 1)).Select(plan => plan.Place).ToList();
+            await command.BeginSwapAsync(marked);
+            await SwapAsync(runs);
+            await command.EndSwapAsync(marked);
+
+            await command.StartServicesAsync();
+            var pause = await command.WaitForServicesAsync(Monitor);
+
+            foreach (var run in runs)
+                await run.StampAsync(cancellation);
+            return (runs, pause);
+        }
+        catch (Exception e) when (command.IsFailure(e))
+        {
+            throw await command.UndoAsync(e);
+        }
+        finally
+        {
+            foreach (var run in runs)
+                await run.FinishAsync(isInterrupted: cancellation.IsCancellationRequested);
+        }
+    }
+
+    private static async Task CheckAsync(List<RestoreRun> runs, bool replaces, CancellationToken cancellation)
+    {
+        // Runs on one node share its disk.
+        foreach (var onNode in runs.GroupBy(run => run.Plan.Place.To.ID))
+        {
+            var taken = 0L;
+            foreach (var run in onNode)
+                taken = await run.CheckAsync(replaces, taken, cancellation);
+        }
+    }
+
+    /// <summary>This comes before the swap, because a needless run does less harm than a missed one.</summary>
+    private async Task MarkJobsAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
+    {
+        await _jobs.HoldAsync(plans.Where(plan => !plan.Place.Stays).SelectMany(plan => plan.Place.Users), cancellation);
+        var users = plans.Where(plan => plan.ReplacesData).SelectMany(plan => plan.Place.Users);
+        await _jobs.MakeDueAsync(users, history => RestorePlan.ReleaseOf(plans, history), cancellation);
+    }
+
+    private async Task SwapAsync(List<RestoreRun> runs)
+    {
+        var records = new MoveRecords(context);
+        await records.UpdateAsync(runs.SelectMany(run => run.Plan.Place.Names), record => record with { Lineage = null });
+        await Task.WhenAll(runs.Select(run => run.SwapAsync()));
+        foreach (var plan in runs.Select(run => run.Plan))
+        {
+            await records.UpdateAsync(plan.Place.Names, record =>
+            {
+                var next = record.Advance(context.Now);
+                // A change of the node advances the generation too, at the point of no return.
+                return (plan.Place.Stays ? next : record) with
+                {
+                    Replaced = plan.ReplacesData ? next.Generation : record.Replaced,
+                    IsImporting = record.IsImporting && !plan.Sources.ContainsKey(record.Volume),
+                };
+            });
+        }
+    }
+
+    /// <summary>For services that have failed on the new data.</summary>
+    /// <returns>The error for the user.</returns>
+    private async Task<string> ReturnAsync(VolumeCommand command, List<RestoreRun> runs, PauseResult pause)
+    {
+        var (reason, plans) = (pause.Failure!.Message.TrimEnd('.'), runs.ConvertAll(run => run.Plan));
+        if (!pause.WereRunning || plans.Exists(plan => plan.Place.IsSourceLost)
+            || runs.TrueForAll(run => run.Plan.Place.Stays && run.Kept.Count == 0))
+            return $"the data is restored, but {reason}";
+        context.Report($"{reason}. Returning to the former data");
+        try
+        {
+            var failure = await PutBackAsync(command, await PlanReturnAsync(plans, runs.SelectMany(run => run.Kept), command.Token));
+            return $"with the restored data, {reason}. The former data is back{(failure is null ? "" : $", but {failure.Message}")}"
+                + await DataRollback.AdviceAsync(context.Api, plans, command.Token);
+        }
+        catch (CommandException e)
+        {
+            return $"with the restored data, {reason}. "
+                + $"Returning to the former data has failed: {e.Message.TrimEnd('.')}. "
+                + "The volumes may still have the restored data, or be half restored. "
+                + $"To return to the former data: {string.Join("; ", runs.Select(run => run.ReturnCommand).OfType<string>())}";
+        }
+    }
+
+    /// <returns>Why a service does not run on its former data; null if all do.</returns>
+    private async Task<CommandException?> PutBackAsync(VolumeCommand command, List<RestorePlan> back)
+    {
+        try
+        {
+            var (_, pause) = await ReplaceDataAsync(command, back, replaces: true);
+            await _jobs.UndoAsync(command.Token);
+            return pause.Failure;
+        }
+        finally
+        {
+            HasReplaced = command.Phase != VolumePhase.Finishing;
+        }
     }
 
     private async Task<List<RestorePlan>> PlanReturnAsync(
@@ -74,128 +229,6 @@ public sealed class VolumeRestore(VolumeContext context)
                 FormerRecords = place.Records,
             }),
         ];
-    }
-
-    /// <returns>The error for the user.</returns>
-    private async Task<CommandException> ReturnAsync(List<RestoreRun> runs, PauseResult pause, CancellationToken cancellation)
-    {
-        var reason = pause.Failure!.Message.TrimEnd('.');
-        if (!pause.WereRunning || runs.Exists(run => run.Plan.Place.IsSourceLost)
-            || runs.TrueForAll(run => run.Plan.Place.Stays && run.Kept.Count == 0))
-            return new($"the data is restored, but {reason}");
-        context.Report($"{reason}. Returning to the former data");
-        try
-        {
-            var back = await PlanReturnAsync(runs.Select(run => run.Plan), runs.SelectMany(run => run.Kept), cancellation);
-            var failure = (await RestoreAsync(back, isReturn: true, cancellation)).Pause.Failure;
-            return new($"with the restored data, {reason}. The former data is back{(failure is null ? "" : $", but {failure.Message}")}"
-                + await DataRollback.AdviceAsync(context.Api, runs.ConvertAll(run => run.Plan), cancellation));
-        }
-        catch (CommandException e)
-        {
-            return new($"with the restored data, {reason}. "
-                + $"Returning to the former data has failed: {e.Message.TrimEnd('.')}. "
-                + "The volumes may still have the restored data, or be half restored. "
-                + $"To return to the former data: {string.Join("; ", runs.Select(run => run.ReturnCommand).OfType<string>())}");
-        }
-    }
-
-    private async Task<(List<RestoreRun> Runs, PauseResult Pause)> RestoreAsync(
-        IReadOnlyList<RestorePlan> plans, bool isReturn, CancellationToken cancellation)
-    {
-        foreach (var place in plans.Select(plan => plan.Place).Where(place => !isReturn && !place.Stays))
-            await TryImagesAsync(place, cancellation);
-        await using var writers = new PlainWriters(context, cancellation);
-        foreach (var plan in plans.Where(plan => plan.ReplacesData))
-        {
-            writers.Watch(plan.Place.From, plan.Place.Names);
-            writers.Watch(plan.Place.To, plan.Sources.Keys);
-        }
-        await using var helpers = await HelperGroup.StartAsync(context, plans.Select(RestoreRun.SpecOf), cancellation);
-        var runs = plans.Select((plan, index) => new RestoreRun(context, plan, helpers[index])).ToList();
-        var pause = new ServicePause(context) { Monitor = Monitor, NewData = plans.SelectMany(plan => plan.NewData).ToDictionary() };
-        var hasBegun = false;
-        try
-        {
-            // Runs on one node share its disk.
-            var taken = new Dictionary<string, long>();
-            foreach (var run in runs)
-                taken[run.Plan.Place.To.ID] = await run.CheckAsync(Replaces || isReturn, taken.GetValueOrDefault(run.Plan.Place.To.ID), cancellation);
-            await writers.RefuseAsync();
-            hasBegun = true;
-            await Task.WhenAll(runs.Select(run => run.PrepareAsync(cancellation)));
-            await BeforeStop(cancellation);
-            var result = await pause.RunAsync([.. plans.Select(plan => plan.Place)], async stop =>
-            {
-                await writers.RefuseAsync();
-                await MarkJobsAsync(plans, stop);
-                await SwapAsync(runs, pause, stop);
-            }, cancellation);
-            if (isReturn)
-            {
-                HasReplaced = false;
-                await _jobs.UndoAsync(cancellation);
-            }
-            foreach (var run in runs)
-                await run.StampAsync(cancellation);
-            return (runs, result);
-        }
-        catch (CommandException) when (hasBegun && !isReturn)
-        {
-            var volumes = string.Join(", ", plans.Select(plan => plan.Place.VolumeNames));
-            context.Report(HasReplaced
-                ? $"The data of {volumes} may already be replaced. To find the former data: skep volume ls"
-                : $"This command has not changed the data of {volumes}. To retry, run it again with the same options");
-            throw;
-        }
-        finally
-        {
-            foreach (var run in runs)
-                await run.FinishAsync(isInterrupted: cancellation.IsCancellationRequested);
-        }
-    }
-
-    /// <summary>This comes before the swap, because a needless run does less harm than a missed one.</summary>
-    private async Task MarkJobsAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
-    {
-        await _jobs.HoldAsync(plans.Where(plan => !plan.Place.Stays).SelectMany(plan => plan.Place.Users), cancellation);
-        var users = plans.Where(plan => plan.ReplacesData).SelectMany(plan => plan.Place.Users);
-        await _jobs.MakeDueAsync(users, history => RestorePlan.ReleaseOf(plans, history), cancellation);
-    }
-
-    private async Task SwapAsync(List<RestoreRun> runs, ServicePause pause, CancellationToken cancellation)
-    {
-        var (name, places) = (KeptCopy.NameAt(context.Now), runs.ConvertAll(run => run.Plan.Place));
-        await Task.WhenAll(runs.Select(run => run.KeepAsync(name, runs.Exists(other => other.HasPresentData), cancellation)));
-        await pause.CheckStoppedAsync(places, cancellation);
-        cancellation.ThrowIfCancellationRequested();
-
-        HasReplaced = true;
-        // From here it goes to its end. If a node's crash prevents that, nothing may start on what it leaves.
-        await new MoveRecords(context).UpdateAsync(places.SelectMany(place => place.Names), record => record with { Lineage = null });
-        var marked = runs.FindAll(run => run.Plan.Place.IsMixed || (run.Plan.Sources.Count > 0 && (run.Plan.Place.Stays || runs.Count > 1)));
-        foreach (var run in marked)
-            await pause.SetRestoringAsync(run.Plan.Place, isRestoring: true);
-        await Task.WhenAll(runs.Select(run => run.SwapAsync()));
-        foreach (var plan in runs.Select(run => run.Plan))
-        {
-            await new MoveRecords(context).UpdateAsync(plan.Place.Names, record =>
-            {
-                var next = record.Advance(context.Now);
-                // A change of the node advances the generation too, at the point of no return.
-                return (plan.Place.Stays ? next : record) with
-                {
-                    Replaced = plan.ReplacesData ? next.Generation : record.Replaced,
-                    IsImporting = record.IsImporting && !plan.Sources.ContainsKey(record.Volume),
-                };
-            });
-        }
-        foreach (var run in marked)
-        {
-            // The data that was half restored must not become the current copy again.
-            await new MoveRecords(context).PlaceAsync(run.Plan.Place.Volumes, run.Plan.Place.To);
-            await pause.SetRestoringAsync(run.Plan.Place, isRestoring: false);
-        }
     }
 
     private async Task TryImagesAsync(MovePlan place, CancellationToken cancellation)

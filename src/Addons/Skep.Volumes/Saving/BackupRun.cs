@@ -138,7 +138,7 @@ internal sealed class BackupRun(
         if (!isForced && BackupIdentity.EmptyDataFault(_volumes, _disk, Node) is { } empty)
             throw new CommandException(empty);
         // Only a volume with a record gets a generation.
-        await new ServicePause(context).PinAsync(plan, cancellation);
+        await new ServicePlaces(context).PinAsync(plan, cancellation);
         _generations = await new Stamping(context).RunAsync([(_helper!, _disk)], advances: true, cancellation);
         if (!stops)
             return;

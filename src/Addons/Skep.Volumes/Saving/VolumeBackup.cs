@@ -71,11 +71,11 @@ public sealed class VolumeBackup(VolumeContext context)
 
     /// <returns>One for each job. A failure is noted in the volumes' records too.</returns>
     /// <exception cref="CommandException">Nothing was begun, or it was interrupted.</exception>
-    public Task<IReadOnlyList<BackupResult>> RunAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation) =>
-        DataLock.RunAsync(context, "skep volume backup", [.. jobs.Select(job => job.Plan)], locked => RunLockedAsync(jobs, locked), cancellation);
-
-    private async Task<IReadOnlyList<BackupResult>> RunLockedAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
+    public async Task<IReadOnlyList<BackupResult>> RunAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
     {
+        await using var command = new VolumeCommand(context, "skep volume backup");
+        await command.BeginAsync([.. jobs.Select(job => job.Plan)], cancellation);
+        cancellation = command.Token;
         var runs = new List<BackupRun>();
         foreach (var job in jobs)
             runs.Add(await BackupRun.CreateAsync(context, job, MayStop && Stops(job.Plan), IsForced, cancellation));
@@ -86,6 +86,8 @@ public sealed class VolumeBackup(VolumeContext context)
             Task.WhenAll(some.ToList().Select(run => run.TryAsync(step, cancellation)));
 
         await EachAsync(runs, run => run.CheckAsync(helpers[runs.IndexOf(run)], cancellation));
+
+        command.Phase = VolumePhase.Copying;
         await EachAsync(Healthy(), run => run.PrepareAsync(cancellation));
         var (time, pause) = (context.Now, default(PauseResult));
         var ready = Healthy().ToList();
@@ -95,18 +97,23 @@ public sealed class VolumeBackup(VolumeContext context)
         {
             try
             {
-                var services = new ServicePause(context) { OnStarted = () => _ = UploadAsync() };
-                pause = await services.RunAsync([.. stopping.Select(run => run.Plan)], stop =>
-                {
-                    time = context.Now;
-                    return Task.WhenAll(stopping.Select(run => run.CopyLastChangesAsync(stop)));
-                }, cancellation);
+                await command.StopServicesAsync([.. stopping.Select(run => run.Plan)]);
+                time = context.Now;
+                await Task.WhenAll(stopping.Select(run => run.CopyLastChangesAsync(command.Token)));
+                await command.StartServicesAsync();
+                _ = UploadAsync();
+                pause = await command.WaitForServicesAsync();
             }
-            catch (CommandException e) when (!cancellation.IsCancellationRequested)
+            catch (Exception e) when (command.IsFailure(e))
             {
-                (IsAllOrNothing ? ready : stopping).ForEach(run => run.Fail(e));
+                var error = await command.UndoAsync(e);
+                if (cancellation.IsCancellationRequested)
+                    throw error;
+                (IsAllOrNothing ? ready : stopping).ForEach(run => run.Fail(error));
             }
         }
+
+        command.Phase = VolumePhase.Finishing;
         await UploadAsync();
         await EachAsync(ready.Where(run => run.Error is null), run => run.RecordAsync(time, run.Stops ? pause : null, cancellation));
         foreach (var run in runs.Except(ready).Where(run => run.Error is null).ToList())

@@ -215,7 +215,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             return;
         BackupRun.CheckPlace(plan);
         if (_pinned.Add(volume))
-            await new ServicePause(context).PinAsync(plan, cancellation);
+            await new ServicePlaces(context).PinAsync(plan, cancellation);
     }
 
     private async Task StartAsync(List<DueWork> due, CancellationToken cancellation)

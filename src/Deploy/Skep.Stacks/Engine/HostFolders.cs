@@ -22,18 +22,11 @@ internal sealed class HostFolders(DeployContext context, ProjectWriter writer, L
         var folders = step.Spec.FoldersToCreate().Except(known ?? []).ToList();
         if (folders.Count == 0)
             return;
-        var spec = SpecOf(step, folders);
-        // An interrupted run may have left it.
-        await writer.RemoveAsync(spec.Name, spec.Name, cancellation);
-        await writer.CreateAsync(spec, [], cancellation);
-        for (var began = context.Clock.GetTimestamp(); context.Clock.GetElapsedTime(began) < timeout; await leases.PauseAsync(cancellation))
-        {
-            var tasks = await context.Api.Tasks.ListAsync(cancellation, Filter.Service(spec.Name));
-            if (tasks.Count > 0 && tasks.All(task => task.HasEnded()))
-                break;
+        await using var job = await writer.StartJobAsync(SpecOf(step, folders), cancellation);
+        var wait = new TaskWait(context, timeout, leases);
+        static bool IsDone(IReadOnlyList<Types.Task> tasks) => tasks.Count > 0 && tasks.All(task => task.HasEnded());
+        while (!IsDone(await job.NextAsync(wait, cancellation)) && !wait.HasTimedOut)
             context.Progress.Waiting($"{step.Name}: creating {string.Join(", ", folders)}");
-        }
-        await writer.RemoveAsync(spec.Name, spec.Name, cancellation);
     }
 
     private static Types.ServiceSpec SpecOf(ServiceStep step, List<string> folders) => new()
@@ -52,7 +45,6 @@ internal sealed class HostFolders(DeployContext context, ProjectWriter writer, L
                 Command = ["mkdir", "-p", .. folders.Select(folder => Root + folder)],
                 Mounts = [new() { Type = "bind", Source = "/", Target = Root }],
             },
-            RestartPolicy = new() { Condition = "none" },
             Placement = step.Spec.TaskTemplate.Placement,
         },
     };

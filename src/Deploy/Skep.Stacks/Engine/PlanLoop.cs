@@ -55,7 +55,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         {
             var finding = new CopyInspection(access, cluster, _searches)
                 .FindAsync(plan, volume => Planner.Plan(deployment, cluster, planOptions.WithEmpty([volume])), cancellation);
-            planOptions = planOptions.WithEmpty(await leases.KeepDuringAsync(_ => finding, cancellation));
+            await using (leases.Renew(cancellation))
+                planOptions = planOptions.WithEmpty(await finding);
             plan = await SearchAndPlanAsync(deployment, cluster, planOptions, cancellation);
         }
         if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any()

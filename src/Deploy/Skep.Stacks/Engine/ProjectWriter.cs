@@ -64,6 +64,14 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         }
     }
 
+    public async Task<NodeJob> StartJobAsync(Types.ServiceSpec wanted, CancellationToken cancellation)
+    {
+        var (spec, credentials) = await PrepareAsync(wanted, cancellation);
+        // An interrupted run may have left it.
+        await RemoveAsync(spec.Name, spec.Name, cancellation);
+        return await NodeJob.StartAsync(_api, spec, credentials);
+    }
+
     /// <param name="expected">The service as the plan saw it.</param>
     /// <param name="restartsTasks">Whether new tasks start even if the spec is the same.</param>
     /// <exception cref="CommandException">Somebody else has changed it since.</exception>

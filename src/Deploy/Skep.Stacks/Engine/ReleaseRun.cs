@@ -64,19 +64,13 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
 
     private async Task UntilEndedAsync(Types.Service job, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        var (wait, name) = (new TaskWait(context, options.Timeout, leases), job.Spec.Name);
+        // See StockJobs.
+        var stop = before.HasSkepManagers || job.Spec.IsGlobal() ? $"rm {name}" : $"scale -d {name}=0";
+        while ((await wait.NextAsync(() => context.Api.TasksOfAsync([job.ID], cancellation), cancellation)).Any(task => task.IsRunning()))
         {
-            var (_, tasks) = await _reader.ServicesAsync(service => service.ID == job.ID, cancellation);
-            if (!tasks[job.ID].Any(task => task.IsRunning()))
-                return;
-            if (context.Clock.GetElapsedTime(began) > options.Timeout)
-            {
-                // See StockJobs.
-                var stop = before.HasSkepManagers || job.Spec.IsGlobal() ? $"rm {job.Spec.Name}" : $"scale -d {job.Spec.Name}=0";
-                throw new CommandException($"the job {job.Spec.Name} is still running, so nothing was changed. "
-                    + $"Try again when it has ended, or stop it: docker service {stop}");
-            }
-            context.Progress.Waiting($"waiting until the last run of {job.Spec.Name} has ended");
+            wait.ShowOrFail($"waiting until the last run of {name} has ended",
+                $"the job {name} is still running, so nothing was changed. Try again when it has ended, or stop it: docker service {stop}");
         }
     }
 

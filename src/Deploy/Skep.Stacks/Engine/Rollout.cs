@@ -192,17 +192,15 @@ internal sealed class Rollout(
     /// </summary>
     private async Task UntilVolumesAreFreeAsync(ServiceStep step, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); VolumeHandover.IsNeeded(step); await leases.PauseAsync(cancellation))
+        for (var wait = new TaskWait(context, timeout, leases); VolumeHandover.IsNeeded(step);)
         {
-            var services = await _reader.ServicesAsync(cancellation);
+            var services = await wait.NextAsync(() => _reader.ServicesAsync(cancellation), cancellation);
             if (VolumeHandover.BusySource(step, services, await _reader.AllTasksAsync(cancellation), cluster) is not { } busy)
                 return;
             var node = step.Node is { } home ? await context.Api.Nodes.FindAsync(home.Id, cancellation) : null;
             var where = node is { Status.State: NodeState.Down } ? $" on {node.Description.Hostname}, which is down" : "";
-            if (context.Clock.GetElapsedTime(began) > timeout)
-                throw new CommandException(
-                    $"{step.Name} was not started: after {timeout.TotalSeconds:0} s, an old task still uses {busy}{where}");
-            context.Progress.Waiting($"{step.Name}: waiting until the old task has released {busy}{where}");
+            wait.ShowOrFail($"{step.Name}: waiting until the old task has released {busy}{where}",
+                $"{step.Name} was not started: after {timeout.TotalSeconds:0} s, an old task still uses {busy}{where}");
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class ServiceWait(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
     UntriedVolumes? untried)
 {
-    /// <summary>The Docker API has no events for tasks. So a wait that holds up other services begins with quick polls.</summary>
+    /// <summary>A wait that holds up other services begins with quick polls.</summary>
     private static readonly TimeSpan QuickPoll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan QuickPollTime = TimeSpan.FromSeconds(2);
 
@@ -39,15 +39,13 @@ internal sealed class ServiceWait(
     /// <summary>Waits until the services with a health check that this run has created have their DNS names, or have failed.</summary>
     public async Task WhileNewOnesStartAsync(CancellationToken cancellation)
     {
-        var began = context.Clock.GetTimestamp();
-        while (_fresh.Exists(step => _specs.GetValueOrDefault(step.Name)?.HasHealthCheck() == true)
-            && context.Clock.GetElapsedTime(began) < timeout)
+        var wait = new TaskWait(context, timeout, leases);
+        while (_fresh.Exists(step => _specs.GetValueOrDefault(step.Name)?.HasHealthCheck() == true) && !wait.HasTimedOut)
         {
-            var (services, tasks) = await PollAsync([], cancellation);
+            var (services, tasks) = await wait.NextAsync(() => PollAsync([], cancellation), cancellation);
             if (StartingIn(services, tasks).FirstOrDefault(service => service.Spec.HasHealthCheck()) is not { } starting)
                 return;
             context.Progress.Waiting($"waiting until {starting.Spec.Name} is healthy");
-            await leases.PauseAsync(cancellation);
         }
     }
 
@@ -57,7 +55,8 @@ internal sealed class ServiceWait(
     {
         if (awaited.Count == 0)
             return [];
-        var (services, tasks) = await ReadAsync([.. awaited.Select(one => one.Step.Name)], cancellation);
+        HashSet<string> names = [.. awaited.Select(one => one.Step.Name)];
+        var (services, tasks) = await new TaskWait(context, timeout).NextAsync(() => ReadAsync(names, cancellation), cancellation);
         return awaited.FindAll(one => services.FirstOrDefault(service => service.Spec.Name == one.Step.Name) is { } service
             && !IsChanged(one.Step, service)
             && new ServiceWatch(one.Step, isAwaited: true).Observe(service, tasks[service.ID], cluster, TimeSpan.Zero, one.Readiness));
@@ -71,10 +70,10 @@ internal sealed class ServiceWait(
     {
         var open = steps.Where(step => step is { Wanted.IsScheduled: false, IsStranded: false, IsSkipped: false }).ToList();
         open.ForEach(step => _watches[step.Name].Restart());
-        var (progressedAt, mostRunning) = (context.Clock.GetTimestamp(), new Dictionary<string, int>());
+        var (wait, mostRunning) = (new TaskWait(context, timeout, leases), new Dictionary<string, int>());
         while (open.Count > 0)
         {
-            var (services, tasks) = await PollAsync(open, cancellation);
+            var (services, tasks) = await wait.NextAsync(() => PollAsync(open, cancellation), cancellation);
             var starting = StartingIn(services, tasks);
             foreach (var step in open.ToList())
             {
@@ -87,7 +86,10 @@ internal sealed class ServiceWait(
                 var isReady = watch.Observe(service, tasks[service.ID], cluster, context.Clock.GetElapsedTime(_began), readiness);
                 // An add-on is updated node by node, however many there are.
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
-                    (mostRunning[step.Name], progressedAt) = (watch.Progress.Running.Count, context.Clock.GetTimestamp());
+                {
+                    mostRunning[step.Name] = watch.Progress.Running.Count;
+                    wait.Restart();
+                }
                 var isChanged = IsChanged(step, service);
                 Task<ServiceFailedException> FailureAsync(string when) => new ServiceFailure(context, plan, cluster, step, watch.Progress,
                         [.. starting.Select(other => other.Spec.Name).Except([step.Name])])
@@ -99,18 +101,18 @@ internal sealed class ServiceWait(
                 if (isReady)
                 {
                     open.Remove(step);
-                    progressedAt = context.Clock.GetTimestamp();
+                    wait.Restart();
                     if (readiness is null)
                     {
                         _fresh.Remove(step);
                         context.Progress.Report(OutcomeOf(step, service, watch.Progress));
                     }
                 }
-                else if (context.Clock.GetElapsedTime(progressedAt) > timeout && !watch.Progress.IsReady)
+                else if (wait.HasTimedOut && !watch.Progress.IsReady)
                 {
                     throw await FailureAsync($" within the timeout of {timeout.TotalSeconds:0} s");
                 }
-                else if (context.Clock.GetElapsedTime(progressedAt) > SlowCheckTime && watch.Progress.Running.Count == 0)
+                else if (wait.Elapsed > SlowCheckTime && watch.Progress.Running.Count == 0)
                 {
                     await ReportSlowCheckAsync(step, tasks[service.ID]);
                 }
@@ -119,8 +121,7 @@ internal sealed class ServiceWait(
                 return;
             context.Progress.Waiting(StateOf(open));
             await (meanwhile?.Invoke() ?? Task.CompletedTask);
-            var isUrgent = meanwhile is not null && context.Clock.GetElapsedTime(progressedAt) < QuickPollTime;
-            await (isUrgent ? leases.PauseAsync(QuickPoll, cancellation) : leases.PauseAsync(cancellation));
+            wait.Interval = meanwhile is not null && wait.Elapsed < QuickPollTime ? QuickPoll : Poller.DefaultInterval;
         }
     }
 
@@ -155,12 +156,9 @@ internal sealed class ServiceWait(
         return completed.Count == 0 ? (services, tasks) : await ReadAsync(names, cancellation);
     }
 
-    private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> ReadAsync(
-        HashSet<string> names, CancellationToken cancellation)
-    {
-        context.Api.RetryReads(new(context.Clock, context.Progress.Waiting));
-        return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
-    }
+    private Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> ReadAsync(
+        HashSet<string> names, CancellationToken cancellation) =>
+        _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
 
     /// <summary>Shows a health check that keeps failing once, so that nobody must wait for the timeout to see why.</summary>
     private async Task ReportSlowCheckAsync(ServiceStep step, IEnumerable<Types.Task> tasks)

@@ -17,20 +17,14 @@ internal sealed class StockJobs(DeployContext context, Leases leases, TimeSpan t
             return;
         await leases.KeepAsync(cancellation);
         await context.Api.Services.UpdateAsync(service.ID, Planning.DueJobs.RemoveTasks, cancellation);
-        for (var began = context.Clock.GetTimestamp(); await IsActiveAsync(service, cancellation); await leases.PauseAsync(cancellation))
+        var (wait, name) = (new TaskWait(context, timeout, leases), service.Spec.Name);
+        while (await wait.NextAsync(() => IsActiveAsync(service, cancellation), cancellation))
         {
-            if (context.Clock.GetElapsedTime(began) > timeout)
-            {
-                throw new CommandException($"the job {service.Spec.Name} did not stop within {timeout.TotalSeconds:0} s. "
-                    + $"See: docker service ps {service.Spec.Name}");
-            }
-            context.Progress.Waiting($"stopping {service.Spec.Name}");
+            wait.ShowOrFail($"stopping {name}",
+                $"the job {name} did not stop within {timeout.TotalSeconds:0} s. See: docker service ps {name}");
         }
     }
 
-    /// <summary>Managers refuse to list the tasks of a service that is gone.</summary>
     private async Task<bool> IsActiveAsync(Types.Service job, CancellationToken cancellation) =>
-        await context.Api.Services.FindAsync(job.ID, cancellation) is not null
-        && (await context.Api.Tasks.ListAsync(cancellation, Filter.Service(job.ID)))
-            .Any(task => task.IsWanted() && !task.HasEnded());
+        (await context.Api.TasksOfAsync([job.ID], cancellation)).Any(task => task.IsWanted() && !task.HasEnded());
 }

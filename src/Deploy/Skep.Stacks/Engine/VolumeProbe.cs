@@ -65,13 +65,12 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
             && DockerLabels.NamespaceOf(node) is null)
             .Select(node => node.ID)
             .ToList();
-        foreach (var left in cluster.Others.Where(IsLeftover))
-            await _api.Services.EnsureDeletedAsync(left.ID, cancellation);
-        var began = context.Clock.GetTimestamp();
+        await NodeJob.RemoveLeftoversAsync(_api, VolumeLabels.ProbePrefix, context.Clock.GetUtcNow() - MaxAge, cancellation);
+        var wait = new TaskWait(context, Timeout, leases);
         foreach (var root in DataRootsOf(engine))
         {
             if (answers.Where(volume => !active.TrueForAll(volume.Value.ContainsKey)).ToDictionary() is { Count: > 0 } open)
-                await ProbeAsync(root, open, active, began, cancellation);
+                await ProbeAsync(root, open, active, wait, cancellation);
         }
     }
 
@@ -88,10 +87,6 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         }
     }
 
-    private bool IsLeftover(Types.Service service) =>
-        service.Spec.Name.StartsWith(VolumeLabels.ProbePrefix, StringComparison.Ordinal)
-            && context.Clock.GetUtcNow() - service.CreatedAt?.ToDateTimeOffset() > MaxAge;
-
     /// <summary>Managers do not know the nodes' data roots. Most are like the manager's, with their own hostname in it.</summary>
     private static IEnumerable<string> DataRootsOf(Types.SystemInfo engine)
     {
@@ -101,23 +96,24 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
     }
 
     private async Task ProbeAsync(
-        string root, Dictionary<string, Dictionary<string, bool>> answers, List<string> nodes, long began, CancellationToken cancellation)
+        string root, Dictionary<string, Dictionary<string, bool>> answers, List<string> nodes, TaskWait wait,
+        CancellationToken cancellation)
     {
         var jobs = new Dictionary<string, NodeJob>();
         try
         {
             foreach (var volume in answers.Keys)
-                jobs[volume] = await NodeJob.StartAsync(_api, VolumeLabels.Stack, Name + context.NewId(), SpecOf(root, volume),
-                    null, cancellation);
-            var open = jobs.Keys.ToList();
+                jobs[volume] = await NodeJob.StartAsync(_api, VolumeLabels.Stack, Name + context.NewId(), SpecOf(root, volume), null);
+            List<string> ids = [.. jobs.Values.Select(job => job.Id)];
+            var open = jobs.Keys.ToHashSet();
             do
             {
                 context.Progress.Waiting(
                     $"searching the nodes for {string.Join(", ", answers.Keys.Except([VolumeLabels.GenerationsVolume]))}");
-                await leases.PauseAsync(cancellation);
-                foreach (var volume in open.ToList())
+                var tasks = await wait.NextAsync(() => _api.Tasks.ListAnyAsync(Filter.Service, ids, cancellation), cancellation);
+                foreach (var (volume, job) in jobs)
                 {
-                    var rejected = (await jobs[volume].TasksAsync(cancellation)).Where(task => task.HasFailed()).ToList();
+                    var rejected = tasks.Where(task => task.ServiceID == job.Id && task.HasFailed()).ToList();
                     foreach (var task in rejected)
                     {
                         if (AnswerOf(task, volume) is { } hasVolume)
@@ -127,7 +123,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
                         open.Remove(volume);
                 }
             }
-            while (open.Count > 0 && context.Clock.GetElapsedTime(began) < Timeout);
+            while (open.Count > 0 && !wait.HasTimedOut);
         }
         finally
         {

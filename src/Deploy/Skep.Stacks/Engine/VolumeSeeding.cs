@@ -22,8 +22,7 @@ internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer,
             // An interrupted run may have left them.
             await RemoveAsync(seed, cancellation);
             await writer.CreateSecretsAsync(seed.Secrets, cancellation);
-            await writer.CreateAsync(job, [], cancellation);
-            var error = await WaitAsync(seed, cancellation);
+            var error = await RunAsync(job, seed.Volume, cancellation);
             await RemoveAsync(seed, cancellation);
             if (error is not null)
             {
@@ -34,19 +33,20 @@ internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer,
     }
 
     /// <returns>Null if it has completed on each of its nodes.</returns>
-    private async Task<string?> WaitAsync(VolumeSeed seed, CancellationToken cancellation)
+    private async Task<string?> RunAsync(Types.ServiceSpec spec, string volume, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        await using var job = await writer.StartJobAsync(spec, cancellation);
+        for (var wait = new TaskWait(context, timeout, leases); ;)
         {
-            var tasks = await context.Api.Tasks.ListAsync(cancellation, Filter.Service(seed.Job.Name));
+            var tasks = await job.NextAsync(wait, cancellation);
             var open = tasks.GroupBy(ServiceProgress.SlotOf)
                 .Where(slot => slot.All(task => task.Status.State != TaskState.Complete)).ToList();
             if (tasks.Count > 0 && open.Count == 0)
                 return null;
-            if (open.Exists(slot => (ulong)slot.Count(task => task.HasFailed()) > seed.Job.TaskTemplate.RestartPolicy?.MaxAttempts)
-                || context.Clock.GetElapsedTime(began) > timeout)
+            var maxAttempts = spec.TaskTemplate.RestartPolicy?.MaxAttempts;
+            if (open.Exists(slot => (ulong)slot.Count(task => task.HasFailed()) > maxAttempts) || wait.HasTimedOut)
                 return tasks.Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0) ?? "timed out";
-            context.Progress.Waiting($"preparing the volume {seed.Volume}");
+            context.Progress.Waiting($"preparing the volume {volume}");
         }
     }
 

@@ -88,11 +88,8 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         await using var leases = new Leases(new(api, clock, new LineProgress(report)), "a drain");
         await leases.LockNodeAsync(nodeId, LockTimeout, cancellation);
         // A host that is being upgraded must not be left halfway, so the loss of the lease is only reported.
-        await leases.KeepDuringAsync(async _ =>
-        {
-            await work();
-            return true;
-        }, cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        await work();
     }
 
     private async Task FinishAsync(string nodeId, bool reactivate, CancellationToken cancellation)

@@ -114,17 +114,8 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
         api.Services.ListAsync(cancellation, Filter.Label(TemporaryPlacement.Label));
 
     /// <returns>None if the service has been removed.</returns>
-    private async Task<List<Types.Task>> WantedTasksAsync(Types.Service service, CancellationToken cancellation)
-    {
-        try
-        {
-            return [.. (await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID))).Where(task => task.IsWanted())];
-        }
-        catch (DockerException e) when (e.IsNotFound)
-        {
-            return [];
-        }
-    }
+    private async Task<List<Types.Task>> WantedTasksAsync(Types.Service service, CancellationToken cancellation) =>
+        [.. (await api.TasksOfAsync([service.ID], cancellation)).Where(task => task.IsWanted())];
 
     private async Task UpdateAsync(Types.Service service, Action<Types.ServiceSpec> change, CancellationToken cancellation)
     {

@@ -25,7 +25,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
 
     private readonly DockerApi _api = context.Api;
     private string? _name;
-    private string? _task;
+    private NodeJob? _job;
 
     /// <param name="service">The ID of the service to copy.</param>
     /// <param name="change">Gives the container its command.</param>
@@ -48,7 +48,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             _name = spec.Name;
             try
             {
-                await _api.Services.CreateAsync(spec, CancellationToken.None, credentials);
+                _job = await NodeJob.StartAsync(_api, spec, credentials);
             }
             catch (DockerException e) when (e.IsForbidden)
             {
@@ -57,25 +57,19 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             }
         }
 
-        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
-        {
-            var task = (await _api.Tasks.ListAsync(cancellation, Filter.Service(_name)))
-                .MinBy(task => task.CreatedAt);
-            _task = task?.ID;
-            if (task is not null && (task.IsRunning() || task.HasEnded()))
-                return task;
-            var state = task is { Status.Err: [_, ..] error } ? error : $"its task is {task?.Status.State.Name() ?? "missing"}";
-            if (poller.Elapsed > (task?.Status.State == TaskState.Pending ? SchedulingTimeout : timeout))
-                throw new CommandException($"cannot start a container of {present.Spec.Name}: {state}");
-        }
+        var wait = new TaskWait(context, timeout) { Interval = PollInterval };
+        return await _job.UntilStartedAsync(wait, SchedulingTimeout, cancellation)
+            ? _job.FirstTask!
+            : throw new CommandException($"cannot start a container of {present.Spec.Name}: {_job.State}");
     }
 
     /// <exception cref="CommandException">Its service was removed, or its node was lost.</exception>
     public async Task<Types.Task> UntilEndedAsync(CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
+        // The container runs on while a manager restarts.
+        for (var wait = new TaskWait(context, timeout: null) { Interval = PollInterval, OutageTimeout = OutageTimeout }; ;)
         {
-            var task = await ReadStartedAsync(cancellation);
+            var task = await ReadStartedAsync(wait, cancellation);
             if (task?.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected)
                 return task;
             if (task?.IsWanted() != true)
@@ -99,26 +93,21 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             return;
         }
         async Task<bool> HasEndedAsync() =>
-            await _api.Tasks.FindAsync(_task!, CancellationToken.None) is not { } task || task.HasEnded();
-        if (_task is not null)
+            await _api.Tasks.FindAsync(_job!.FirstTask!.ID, CancellationToken.None) is not { } task || task.HasEnded();
+        if (_job?.FirstTask is not null)
             await new Poller(context.Clock, StopTimeout).UntilAsync(HasEndedAsync, CancellationToken.None);
     }
 
-    /// <summary>The container runs on while a manager restarts.</summary>
-    private async Task<Types.Task?> ReadStartedAsync(CancellationToken cancellation)
+    private async Task<Types.Task?> ReadStartedAsync(TaskWait wait, CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
+        try
         {
-            try
-            {
-                return await _api.Tasks.FindAsync(_task!, cancellation);
-            }
-            catch (CommandException e) when (e is not DockerException { Status: < 500 })
-            {
-                if (poller.Elapsed > OutageTimeout)
-                    throw new CommandException($"the command has started, but its result is unknown: {e.Message.TrimEnd('.')}. "
-                        + "Check what it has done before you run it again");
-            }
+            return await wait.NextAsync(() => _api.Tasks.FindAsync(_job!.FirstTask!.ID, cancellation), cancellation);
+        }
+        catch (CommandException e) when (e is not DockerException { Status: < 500 })
+        {
+            throw new CommandException($"the command has started, but its result is unknown: {e.Message.TrimEnd('.')}. "
+                + "Check what it has done before you run it again");
         }
     }
 

@@ -80,8 +80,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         await UntilStoppedAsync([.. plan.Stopping], "the containers of removed services", leases, cancellation);
         foreach (var one in plan.Objects)
             await RemoveAsync(one, leases, cancellation);
-        return await leases.KeepDuringAsync(
-            stop => new VolumeRemoval(context, project, engines, WithoutSsh).RunAsync(plan, stop), cancellation);
+        await using var renewal = leases.Renew(cancellation);
+        return await new VolumeRemoval(context, project, engines, WithoutSsh).RunAsync(plan, renewal.Token);
     }
 
     /// <exception cref="CommandException">The user's role could not finish the removal.</exception>
@@ -166,23 +166,18 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
     /// <param name="services">Their IDs.</param>
     private async Task UntilStoppedAsync(List<string> services, string title, Leases leases, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); services.Count > 0; await leases.PauseAsync(cancellation))
+        for (var wait = new TaskWait(context, timeout, leases); services.Count > 0;)
         {
-            var tasks = await _reader.TasksAsync(cancellation);
+            var tasks = await wait.NextAsync(() => _reader.TasksAsync(cancellation), cancellation);
             var active = services.SelectMany(id => tasks[id]).Where(task => !task.HasEnded()).ToList();
             // A lost node reports nothing.
             if ((await _reader.NodesAsync(active, cancellation))
                 .FirstOrDefault(node => node.Status.State == NodeState.Ready) is not { } node)
                 return;
-            if (context.Clock.GetElapsedTime(began) > timeout)
-            {
-                var container = active.First(task => task.NodeID == node.ID).Status.ContainerStatus?.ContainerID;
-                var remedy = $", or first run on {node.Description.Hostname}: docker stop {container}";
-                throw new CommandException(
-                    $"{title} did not stop within {timeout.TotalSeconds:0} s. Run the command again to continue"
-                    + (container is [_, ..] ? remedy : ""));
-            }
-            context.Progress.Waiting($"stopping {title}");
+            var container = active.First(task => task.NodeID == node.ID).Status.ContainerStatus?.ContainerID;
+            var remedy = container is [_, ..] ? $", or first run on {node.Description.Hostname}: docker stop {container}" : "";
+            wait.ShowOrFail($"stopping {title}",
+                $"{title} did not stop within {timeout.TotalSeconds:0} s. Run the command again to continue{remedy}");
         }
     }
 

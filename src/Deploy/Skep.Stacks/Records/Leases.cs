@@ -9,8 +9,6 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     private const string Project = Docker.RecordLabels.ProjectLease;
     private const string Volume = "volume";
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
-
     private readonly List<Lease> _held = [];
 
     /// <returns>Who has locked a project; null if nobody has.</returns>
@@ -59,40 +57,17 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     }
 
     /// <summary>Waits between two polls, and keeps the leases.</summary>
-    public Task PauseAsync(CancellationToken cancellation) => PauseAsync(PollInterval, cancellation);
+    public Task PauseAsync(CancellationToken cancellation) => PauseAsync(Poller.DefaultInterval, cancellation);
 
     /// <inheritdoc cref="PauseAsync(CancellationToken)"/>
     public async Task PauseAsync(TimeSpan interval, CancellationToken cancellation)
     {
-        await new Poller(context.Clock) { Interval = interval }.NextAsync(cancellation);
+        await Task.Delay(interval, context.Clock, cancellation);
         await KeepAsync(cancellation);
     }
 
-    /// <summary>Keeps the leases during work that does not poll. If one is lost, the work is cancelled.</summary>
-    public async Task<T> KeepDuringAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(work);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var working = work(stop.Token);
-        while (await Task.WhenAny(working, Task.Delay(TimeSpan.FromSeconds(1), context.Clock, CancellationToken.None)) != working)
-        {
-            try
-            {
-                await KeepAsync(CancellationToken.None);
-            }
-            catch (LeaseLostException e)
-            {
-                context.Progress.Report($"warning: {e.Message}");
-                stop.CancelInline();
-                break;
-            }
-            catch (CommandException)
-            {
-                // While the managers do not answer, nobody else can take a lease either.
-            }
-        }
-        return await working;
-    }
+    /// <inheritdoc cref="LeaseRenewal"/>
+    public LeaseRenewal Renew(CancellationToken cancellation) => new(context, this, cancellation);
 
     public async Task ReleaseAsync()
     {

@@ -59,13 +59,11 @@ public sealed record BackupsRequest() : AddonRequest(Addon.Backups)
         await using var leases = new Leases(volumes.Deploy, "skep volume enable-backups");
         if (!IsDryRun)
             await leases.LockDataAsync([SettingsLock], volumes.Timeout, cancellation);
-        plans.Add(await leases.KeepDuringAsync(async locked =>
-        {
-            if (!IsDryRun)
-                await SetUpKeyAsync(volumes, storage, locked);
-            return await scheduler.UpAsync(
-                program, storage, Timeout ?? timeout ?? DeployOptions.DefaultTimeout, IsDryRun, session.Report, locked);
-        }, cancellation));
+        await using var renewal = leases.Renew(cancellation);
+        if (!IsDryRun)
+            await SetUpKeyAsync(volumes, storage, renewal.Token);
+        plans.Add(await scheduler.UpAsync(
+            program, storage, Timeout ?? timeout ?? DeployOptions.DefaultTimeout, IsDryRun, session.Report, renewal.Token));
 
         var keep = KeyFile is null ? "" : $" Keep {KeyFile} outside of the cluster.";
         session.Report(IsDryRun

@@ -35,6 +35,6 @@ internal static partial class Advice
     private static partial Regex IfLost();
 
     [GeneratedRegex(@"skep (node recover \w+|volume (?:move|use) \w+ \w+(?: --replace)?"
-        + @"|volume (?:backup|restore|confirm) \w+(?: --force| --to \w+)?)")]
+        + @"|volume (?:backup|restore|confirm) \w+(?: --force|(?: --snapshot kept-[\w-]+)? --to \w+)?)")]
     private static partial Regex Command();
 }

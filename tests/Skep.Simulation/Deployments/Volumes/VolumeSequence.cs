@@ -141,7 +141,9 @@ internal sealed class VolumeSequence
         // Advice may replace only data that is not the good, current copy on a host that is up.
         if (words[1] is "restore" or "use" or "recover")
         {
-            foreach (var volume in volumes.Where(volume => !Referee.IsFollowingAdvice || !_app.GroupOf(volume).All(IsIntact)))
+            // "To return to the former data" names a kept copy, and says what it does.
+            var isChosen = !Referee.IsFollowingAdvice || words.Contains("--snapshot");
+            foreach (var volume in volumes.Where(volume => isChosen || !_app.GroupOf(volume).All(IsIntact)))
                 Referee.AllowOtherData([volume]);
         }
         var process = new VolumeProcess(_world, command) { FaultAfter = fault is null ? 0 : _random.Next(1, 30), Fault = fault };
