@@ -3,26 +3,12 @@ using System.Text;
 namespace Skep.Images;
 
 /// <summary>An attached container as a connection: writes go to its stdin, and reads return its stdout. Output on stderr is a failure.</summary>
-internal sealed class ContainerStream(Stream attached) : Stream
+internal sealed class ContainerStream(Stream attached) : SequentialStream(FileAccess.ReadWrite)
 {
     private const byte Stdout = 1;
 
     private readonly IAsyncEnumerator<(byte Kind, byte[] Content)> _frames = LogStream.ReadFramesAsync(attached, CancellationToken.None).GetAsyncEnumerator();
     private ReadOnlyMemory<byte> _rest;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -39,18 +25,6 @@ internal sealed class ContainerStream(Stream attached) : Stream
         await attached.WriteAsync(buffer, cancellationToken);
         await attached.FlushAsync(cancellationToken);
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("This connection is read asynchronously.");
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("This connection is written asynchronously.");
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

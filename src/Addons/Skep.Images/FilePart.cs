@@ -3,15 +3,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Skep.Images;
 
 /// <summary>Reads a part of a file. Several parts of one file are read side by side.</summary>
-internal sealed class FilePart(SafeFileHandle file, long from, long size) : Stream
+internal sealed class FilePart(SafeFileHandle file, long from, long size) : SequentialStream(FileAccess.Read)
 {
     private long _position;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
 
     public override long Length => size;
 
@@ -29,14 +23,4 @@ internal sealed class FilePart(SafeFileHandle file, long from, long size) : Stre
     }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 }

@@ -4,7 +4,8 @@ namespace Skep.Client;
 
 /// <summary>Uses a process as a connection: written bytes go to its standard input, and reads return its standard output.</summary>
 /// <param name="failure">Makes the exception for a process that ended without an answer.</param>
-public sealed class ProcessStream(Process process, Func<(int ExitCode, string Errors), Exception> failure) : Stream
+public sealed class ProcessStream(Process process, Func<(int ExitCode, string Errors), Exception> failure)
+    : SequentialStream(FileAccess.ReadWrite)
 {
     private readonly Stream _input = process.StandardInput.BaseStream;
     private readonly Stream _output = process.StandardOutput.BaseStream;
@@ -12,20 +13,6 @@ public sealed class ProcessStream(Process process, Func<(int ExitCode, string Er
     private bool _hasAnswered;
 
     public bool HasExited => process.HasExited;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -59,18 +46,6 @@ public sealed class ProcessStream(Process process, Func<(int ExitCode, string Er
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("This connection is read asynchronously.");
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("This connection is written asynchronously.");
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private async Task ThrowIfFailedAsync(CancellationToken cancellation)
     {

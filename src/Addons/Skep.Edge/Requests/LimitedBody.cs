@@ -6,17 +6,9 @@ namespace Skep.Edge.Requests;
 /// A request body of unknown length that fails with 413 beyond a limit. Kestrel's own limit closes the connection while the
 /// client still sends, so the client may see a reset instead of the answer. After this failure, Kestrel drains the rest.
 /// </summary>
-internal sealed class LimitedBody(Stream body, long limit) : Stream
+internal sealed class LimitedBody(Stream body, long limit) : SequentialStream(FileAccess.Read)
 {
     private long _length;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
 
     public override long Position { get => _length; set => throw new NotSupportedException(); }
 
@@ -30,16 +22,4 @@ internal sealed class LimitedBody(Stream body, long limit) : Stream
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-    }
 }

@@ -6,21 +6,13 @@ namespace Skep.Edge.Requests;
 
 /// <summary>A request body that keeps a copy while it is small, for a request that has not arrived and is sent again.</summary>
 /// <param name="length">Null if it is not known.</param>
-internal sealed class RewindableBody(Stream body, long? length) : Stream
+internal sealed class RewindableBody(Stream body, long? length) : SequentialStream(FileAccess.Read)
 {
     private const int MaxLength = 64 << 10;
 
     private ArrayBufferWriter<byte>? _copy = length > MaxLength ? null : length > 0 ? new((int)length) : new();
     private long _read;
     private long _position;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
 
     public override long Position { get => _position; set => throw new NotSupportedException(); }
 
@@ -57,17 +49,5 @@ internal sealed class RewindableBody(Stream body, long? length) : Stream
         }
         _position += count;
         return count;
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 }

@@ -9,7 +9,7 @@ namespace Skep.Edge.Requests;
 /// <see cref="Attempt"/> whether the request has arrived.
 /// </summary>
 /// <param name="plain">A <see cref="TaskStream"/>, or TLS on one.</param>
-internal sealed class SendOnceStream(Stream plain) : Stream
+internal sealed class SendOnceStream(Stream plain) : SequentialStream(FileAccess.ReadWrite)
 {
     private readonly TaskStream _tcp = (TaskStream)(plain is SslStream tls ? InnerStreamOf(tls) : plain);
 
@@ -20,16 +20,6 @@ internal sealed class SendOnceStream(Stream plain) : Stream
     private long _writtenBefore;
     private bool _awaitsResponse;
     private bool _hasEnded;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         Attempt.Current is { } attempt && attempt != _attempt && !TryBegin(attempt)
@@ -50,14 +40,6 @@ internal sealed class SendOnceStream(Stream plain) : Stream
     public override Task FlushAsync(CancellationToken cancellationToken) => plain.FlushAsync(cancellationToken);
 
     public override void Flush() => plain.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -1,19 +1,9 @@
 namespace Skep.Edge.Requests;
 
 /// <summary>The client's side of an upgraded connection.</summary>
-internal sealed class TunnelStream(Stream input, Stream output) : Stream
+internal sealed class TunnelStream(Stream input, Stream output) : SequentialStream(FileAccess.ReadWrite)
 {
     public Action? OnInputEnded { get; init; }
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -33,8 +23,4 @@ internal sealed class TunnelStream(Stream input, Stream output) : Stream
     public override void Flush() => output.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

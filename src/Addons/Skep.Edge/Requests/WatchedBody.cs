@@ -6,7 +6,7 @@ namespace Skep.Edge.Requests;
 /// The body of a large response, and a feature of its request. It measures the time that goes into waiting for the task,
 /// which tells a slow task or network from a slow client.
 /// </summary>
-internal sealed class WatchedBody(Stream body) : Stream
+internal sealed class WatchedBody(Stream body) : SequentialStream(FileAccess.Read)
 {
     /// <summary>Smaller ones fit into the socket's buffer, so a slow client cannot be what holds them up.</summary>
     public const int MinLength = 64 << 10;
@@ -17,14 +17,6 @@ internal sealed class WatchedBody(Stream body) : Stream
     private long _read;
 
     public bool IsSlow => _waited.TotalSeconds >= 1 && _read < _waited.TotalSeconds * SlowBytesPerSecond;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
 
     public override long Position { get => _read; set => throw new NotSupportedException(); }
 
@@ -41,18 +33,6 @@ internal sealed class WatchedBody(Stream body) : Stream
         {
             _waited += Stopwatch.GetElapsedTime(began);
         }
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
     }
 
     protected override void Dispose(bool disposing)

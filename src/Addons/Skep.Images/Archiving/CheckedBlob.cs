@@ -6,16 +6,12 @@ namespace Skep.Images.Archiving;
 /// A blob on its way into an archive. It fails at its end if it is damaged. It claims to be seekable, because a tar writer
 /// takes the length only from such a stream.
 /// </summary>
-internal sealed class CheckedBlob(Stream content, string digest, long size) : Stream
+internal sealed class CheckedBlob(Stream content, string digest, long size) : SequentialStream(FileAccess.Read)
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private long _position;
 
-    public override bool CanRead => true;
-
     public override bool CanSeek => true;
-
-    public override bool CanWrite => false;
 
     public override long Length => size;
 
@@ -34,18 +30,6 @@ internal sealed class CheckedBlob(Stream content, string digest, long size) : St
             throw new InvalidDataException($"the built-in registry's copy of {digest} is damaged");
         return read;
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("This stream is read asynchronously.");
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {
