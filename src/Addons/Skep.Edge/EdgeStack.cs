@@ -115,7 +115,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     /// <exception cref="CommandException">That namespace cannot have a reverse proxy.</exception>
     private async Task RequireNodesAsync(string space, CancellationToken cancellation)
     {
-        if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
+        if (space.Length > 0 && !(await api.Namespaces.GetAsync(space, cancellation)).Spec.OwnNodes)
             throw new CommandException(
                 $"namespace {space} shares the common nodes, and its own reverse proxy needs ports 80 and 443. "
                 + $"Give the namespace a node: skep namespace move NODE {space}");

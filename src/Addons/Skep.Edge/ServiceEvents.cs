@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Threading.Channels;
 
 namespace Skep.Edge;
@@ -19,12 +20,11 @@ internal sealed class ServiceEvents(DockerApi api)
         {
             try
             {
-                var filters = Filter.Query(Filter.Type("service"), Filter.Type("config"));
-                using var lines = new StreamReader(await api.FollowAsync($"/events?{filters}", cancellation));
-                while (await lines.ReadLineAsync(cancellation) is not null)
+                Filter[] kinds = [Filter.Type("service"), Filter.Type("config")];
+                await foreach (var _ in api.EventsAsync(kinds, since: null, until: null, cancellation))
                     _changes.Writer.TryWrite(true);
             }
-            catch (Exception e) when (e is CommandException or IOException or HttpRequestException)
+            catch (Exception e) when (e is CommandException or IOException or HttpRequestException or JsonException)
             {
                 // Whoever waits looks after a while anyway, and says what is wrong.
             }

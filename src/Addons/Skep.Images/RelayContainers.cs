@@ -19,12 +19,12 @@ internal sealed class RelayContainers(DockerApi api, string image) : IAsyncDispo
 
     public async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
-        var container = $"/containers/{(string?)(await api.PostAsync("/containers/create", Container(), cancellation))?["Id"]}";
+        var container = await api.Containers.CreateAsync(Container(), cancellation);
         _containers.Add(container);
-        var streams = new ContainerStream(await api.AttachAsync($"{container}/attach?stream=1&stdin=1&stdout=1&stderr=1", cancellation));
+        var streams = new ContainerStream(await api.Containers.AttachAsync(container, cancellation));
         try
         {
-            await api.PostAsync($"{container}/start", cancellation);
+            await api.Containers.StartAsync(container, cancellation);
             return streams;
         }
         catch
@@ -37,7 +37,7 @@ internal sealed class RelayContainers(DockerApi api, string image) : IAsyncDispo
     public async ValueTask DisposeAsync()
     {
         foreach (var container in _containers)
-            await api.EnsureDeletedAsync($"{container}?force=1", CancellationToken.None);
+            await api.Containers.EnsureDeletedAsync(container, CancellationToken.None, force: true);
     }
 
     private JsonObject Container() => new()

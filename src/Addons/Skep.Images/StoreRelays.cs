@@ -16,7 +16,7 @@ internal sealed class StoreRelays(DockerApi api, Action<string> log)
     {
         if (!await api.IsSkepAsync(cancellation))
             return;
-        var spaces = (await api.ListAsync<Types.ClusterNamespace>("/skep/namespaces", cancellation)).Where(space => space.Spec.OwnNodes).Select(space => space.ID).ToList();
+        var spaces = (await api.Namespaces.ListAsync(cancellation)).Where(space => space.Spec.OwnNodes).Select(space => space.ID).ToList();
         var stack = new AddonStack(api, Stack, log);
         var gone = (await api.Services.ListAsync(cancellation, Filter.Stack(Stack)))
             .ExceptBy(spaces.Select(stack.FullName), service => service.Spec.Name);

@@ -69,6 +69,6 @@ internal sealed class SystemImageDistribution
         return store.AddArchitectureAsync(archive, Repository, _tag, architecture, cancellation);
     }
 
-    private Task<ImageArchive> SaveFromManagerAsync(CancellationToken cancellation) => ImageArchive.SaveAsync(
-        output => _api.DownloadAsync($"/images/get?names={Uri.EscapeDataString(Name)}", output.Write, cancellation), cancellation);
+    private Task<ImageArchive> SaveFromManagerAsync(CancellationToken cancellation) =>
+        ImageArchive.SaveAsync(output => _api.Images.SaveAsync(Name, output.Write, cancellation), cancellation);
 }

@@ -43,7 +43,7 @@ public sealed partial class ImageConfigs(DockerApi api) : IDisposable
                 return null;
             }
         }
-        return await TryAsync(async () => (await api.FindAsync<JsonNode>($"/images/{image}/json", timeout.Token))?["Config"])
+        return await TryAsync(() => api.Images.ConfigAsync(image, timeout.Token))
             ?? await TryAsync(() => ReadAsync("https", image, timeout.Token))
             ?? await TryAsync(() => ReadAsync("http", image, timeout.Token));
     }

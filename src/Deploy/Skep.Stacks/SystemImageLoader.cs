@@ -10,7 +10,7 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
     private const int MaxParallelCopies = 4;
 
     public static async Task<bool> HasAsync(DockerApi engine, string name, CancellationToken cancellation) =>
-        (await engine.ListAsync<Types.IdResponse>("/images/json", cancellation, Filter.Reference(name))).Count > 0;
+        (await engine.Images.ListAsync(cancellation, Filter.Reference(name))).Count > 0;
 
     /// <summary>Makes sure that the manager's engine has the image of this skep's version.</summary>
     /// <returns>Its tag.</returns>
@@ -78,7 +78,7 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
     private async Task<string?> FindOnManagerAsync(CancellationToken cancellation)
     {
         var pattern = SystemImage.NameOf($"{SystemImage.Version}-*");
-        var found = await api.ListAsync<Types.ImageSummary>("/images/json", cancellation, Filter.Reference(pattern));
+        var found = await api.Images.ListAsync(cancellation, Filter.Reference(pattern));
         return found.SelectMany(summary => summary.RepoTags ?? []).Select(SystemImage.TagOf).OfType<string>()
             .Where(tag => tag.StartsWith($"{SystemImage.Version}-", StringComparison.Ordinal))
             .OrderByDescending(tag => image.WithTag(tag).Count > 0)

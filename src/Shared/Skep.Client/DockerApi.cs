@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -70,6 +71,12 @@ public sealed class DockerApi : IDisposable
     public ObjectClient<Types.Secret, Types.SecretSpec> Secrets => new(this, "/secrets", secret => secret.Spec);
 
     public ContainerClient Containers => new(this);
+
+    public ImageClient Images => new(this);
+
+    public VolumeClient Volumes => new(this, "/volumes");
+
+    public ObjectReader<Types.ClusterNamespace> Namespaces => new(this, "/skep/namespaces");
 
     public LogClient Logs => new(this);
 
@@ -155,6 +162,21 @@ public sealed class DockerApi : IDisposable
     /// <summary>Reads the version once for all later questions about skepd and this user. It is for short operations.</summary>
     public async Task PinVersionAsync(CancellationToken cancellation) => _pinnedVersion = await VersionAsync(cancellation);
 
+    /// <summary>Does <c>docker events</c>. Without <paramref name="until"/>, it goes on for ever.</summary>
+    /// <param name="since">Seconds since 1970, like <paramref name="until"/>; null for only new events.</param>
+    public async IAsyncEnumerable<Types.EventMessage> EventsAsync(
+        Filter[] filters, long? since, long? until, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var times = (since is null ? "" : $"since={since}&") + (until is null ? "" : $"until={until}&");
+        using var lines = new StreamReader(await FollowAsync($"/events?{times}{Filter.Query(filters)}", cancellation));
+        while (await lines.ReadLineAsync(cancellation) is { } line)
+            yield return JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!;
+    }
+
+    /// <summary>Has the engine check credentials with their registry.</summary>
+    public Task LogInAsync(RegistryCredentials credentials, CancellationToken cancellation) =>
+        SendAsync("/auth", credentials.Message, cancellation);
+
     /// <summary>Reads an answer that is sent back later, and so must keep what skep does not know.</summary>
     public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) =>
         ReadAsync(path, async (answer, limit) => JsonNode.Parse(await answer.ReadAsByteArrayAsync(limit))!, cancellation);
@@ -191,12 +213,8 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>Reads a list of Docker's API.</summary>
     /// <param name="filters">Choose among its objects.</param>
-    public async Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation, params Filter[] filters)
-    {
-        if (filters.Length > 0)
-            path += (path.Contains('?', StringComparison.Ordinal) ? "&" : "?") + Filter.Query(filters);
-        return [.. await ReadAsync<IEnumerable<T>>(path, cancellation)];
-    }
+    public async Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation, params Filter[] filters) =>
+        [.. await ReadAsync<IEnumerable<T>>(Filter.AddTo(path, filters), cancellation)];
 
     /// <summary>Reads an answer of another form.</summary>
     public async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> form, CancellationToken cancellation) =>
@@ -387,6 +405,10 @@ public sealed class DockerApi : IDisposable
             return null;
         }
     }
+
+    /// <summary>The managers' audit of project isolation. Empty for those of 0.3.0, which lack the route.</summary>
+    public async Task<Dictionary<string, string>> RefusalsAsync(CancellationToken cancellation) =>
+        (await FindAsync<Types.AdmissionResult>("/skep/admission", cancellation))?.Refusals ?? [];
 
     /// <summary>Whether this user may run and enter containers on the manager's engine. Some roles may only inspect them.</summary>
     public async Task<bool> MayUseEngineAsync(CancellationToken cancellation)

@@ -46,6 +46,9 @@ public readonly record struct Filter(string Key, string Value)
     /// <summary>The events of one kind of object.</summary>
     public static Filter Type(string kind) => new("type", kind);
 
+    internal static string AddTo(string path, Filter[] filters) =>
+        filters.Length == 0 ? path : $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{Query(filters)}";
+
     /// <summary>The query parameter <c>filters=…</c>.</summary>
     public static string Query(params IEnumerable<Filter> filters)
     {

@@ -21,8 +21,8 @@ public static class RegistryExport
     /// <summary>A manager without a replica may lack the registry's image, but it has that of the helper which runs this.</summary>
     private static async Task<string> RelayImageAsync(DockerApi api, Types.Service registry, CancellationToken cancellation)
     {
-        var runningHelpers = Filter.Query(Filter.Stack(Docker.VolumeLabels.Stack), new("status", "running"));
-        var containers = await api.GetAsync($"/containers/json?{runningHelpers}", cancellation);
-        return (string?)containers.AsArray().FirstOrDefault()?["ImageID"] ?? StoreService.ImageOf(registry);
+        Filter[] runningHelpers = [Filter.Stack(Docker.VolumeLabels.Stack), new("status", "running")];
+        var helpers = await api.Containers.ListRunningAsync(cancellation, runningHelpers);
+        return helpers is [var helper, ..] ? helper.ImageID : StoreService.ImageOf(registry);
     }
 }

@@ -17,7 +17,7 @@ public static class ExportTags
     {
         try
         {
-            await engine.DeleteAsync($"/images/{name}?noprune=1", CancellationToken.None);
+            await engine.Images.EnsureDeletedAsync(name, CancellationToken.None, keepsParents: true);
         }
         catch (CommandException)
         {
@@ -30,8 +30,8 @@ public static class ExportTags
         var limit = (DateTimeOffset.UtcNow - MaxAge).ToUnixTimeSeconds();
         bool IsOld(string name) => name.Split('/')[^1].Split(':') is [Repository, var tag] && tag.Split('-') is [var time, { Length: 16 }]
             && long.TryParse(time, CultureInfo.InvariantCulture, out var seconds) && seconds < limit;
-        var images = await engine.ListAsync<Types.ImageSummary>(
-            "/images/json", cancellation, Filter.Reference(Repository), Filter.Reference($"127.0.0.1:*/{Repository}"));
+        Filter[] exports = [Filter.Reference(Repository), Filter.Reference($"127.0.0.1:*/{Repository}")];
+        var images = await engine.Images.ListAsync(cancellation, exports);
         foreach (var name in images.SelectMany(image => image.RepoTags ?? []).Where(IsOld))
             await RemoveAsync(engine, name);
     }

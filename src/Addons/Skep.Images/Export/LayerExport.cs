@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
-using System.Text.Json.Nodes;
 using Skep.Stacks;
 
 namespace Skep.Images.Export;
@@ -75,14 +74,11 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
     private async Task PushAsync(string id, string tag, CancellationToken cancellation)
     {
         var repository = $"{_address}/{ExportTags.Repository}";
-        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(repository)}&tag={tag}", CancellationToken.None);
+        await engine.Images.TagAsync(id, repository, tag, CancellationToken.None);
         try
         {
             var credentials = new RegistryCredentials(_address, StoreKey.User, new StoreKey(_key).WritePassword);
-            using var body = new ByteArrayContent([]) { Headers = { { "X-Registry-Auth", credentials.Header } } };
-            var messages = await engine.UploadAsync($"/images/{repository}/push?tag={tag}", body, cancellation);
-            if (messages.TrimEnd().Split('\n')[^1] is ['{', ..] last && JsonNode.Parse(last)?["errorDetail"]?["message"] is { } error)
-                throw new CommandException($"{error}");
+            await engine.Images.PushAsync(repository, tag, credentials, cancellation);
         }
         finally
         {

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Skep.Images.Pruning;
 
 /// <summary>The part of <see cref="ImagePruning"/> that runs on each node.</summary>
@@ -10,17 +8,16 @@ public static class NodeImages
     public static async Task PruneAsync(
         DockerApi engine, ImageRetention retention, bool isDryRun, Action<string> removed, CancellationToken cancellation)
     {
-        var containers = await engine.GetAsync("/containers/json?all=1", cancellation);
-        var used = containers.AsArray().Select(container => (string?)container?["ImageID"]).ToHashSet();
-        foreach (var image in (await engine.GetAsync("/images/json", cancellation)).AsArray().OfType<JsonNode>())
+        var used = (await engine.Containers.ListAsync(cancellation)).Select(container => container.ImageID).ToHashSet();
+        foreach (var image in await engine.Images.ListAsync(cancellation))
         {
-            List<string> names = [.. NamesIn(image["RepoTags"]).Union(NamesIn(image["RepoDigests"]))];
-            if (used.Contains((string?)image["Id"]) || !retention.IsExpired(names))
+            List<string> names = [.. NamesIn(image.RepoTags).Union(NamesIn(image.RepoDigests))];
+            if (used.Contains(image.Id) || !retention.IsExpired(names))
                 continue;
             try
             {
                 foreach (var name in isDryRun ? [] : names)
-                    await engine.EnsureDeletedAsync($"/images/{name}", cancellation);
+                    await engine.Images.EnsureDeletedAsync(name, cancellation);
                 removed(names[0]);
             }
             catch (DockerException e) when (e.Status == 409)
@@ -30,6 +27,6 @@ public static class NodeImages
         }
     }
 
-    private static IEnumerable<string> NamesIn(JsonNode? list) =>
-        (list as JsonArray ?? []).Select(name => $"{name}").Where(name => !name.StartsWith("<none>", StringComparison.Ordinal));
+    private static IEnumerable<string> NamesIn(List<string>? list) =>
+        (list ?? []).Where(name => !name.StartsWith("<none>", StringComparison.Ordinal));
 }

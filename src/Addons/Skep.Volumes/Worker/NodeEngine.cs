@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Skep.View;
 using Skep.Volumes.Helpers;
 
@@ -27,18 +26,18 @@ internal static class NodeEngine
             if (await engine.Containers.ListRunningAsync(limit.Token, label) is not [var container, ..])
                 throw new CommandException("no container of the service runs");
             var exec = new Types.ExecConfig { AttachStderr = true, Cmd = [.. hook.Command] };
-            var id = await engine.Containers.CreateExecAsync(container.Id, exec, limit.Token);
+            var command = await engine.Containers.CreateExecAsync(container.Id, exec, limit.Token);
             byte[] errors = [];
-            await using (var output = await engine.FollowAsync($"/exec/{id}/start", new JsonObject(), limit.Token))
+            await using (var output = await command.StartAsync(limit.Token))
             {
                 await foreach (var (_, part) in LogStream.ReadFramesAsync(output, limit.Token))
                     errors = [.. errors.Concat(part).TakeLast(MaxErrorLength)];
             }
-            JsonNode? code;
+            int? code;
             var poller = new Poller(TimeProvider.System) { Interval = PollInterval };
-            while ((code = (await engine.GetAsync($"/exec/{id}/json", limit.Token))["ExitCode"]) is null)
+            while ((code = await command.ExitCodeAsync(limit.Token)) is null)
                 await poller.NextAsync(limit.Token);
-            if (code.GetValue<int>() != 0)
+            if (code != 0)
                 throw new CommandException($"exit code {code}. {Encoding.UTF8.GetString(errors)}".Trim());
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
@@ -54,8 +53,7 @@ internal static class NodeEngine
     public static async Task<bool> RemoveVolumeAsync(string volume, string? project = null)
     {
         using var engine = Connect();
-        var path = $"/volumes/{Uri.EscapeDataString(volume)}";
-        if (await engine.FindAsync<Types.VolumeSummary>(path, CancellationToken.None) is not { } found)
+        if (await engine.Volumes.FindAsync(volume, CancellationToken.None) is not { } found)
             return false;
         if (project is not null && !Planning.Projects.ProjectVolume.IsCreatedBy(project, found.Labels))
             throw new CommandException(
@@ -74,7 +72,7 @@ internal static class NodeEngine
             throw new CommandException($"the container {user.Names?[0].TrimStart('/')} uses {volume}. Remove the container first");
         foreach (var container in users)
             await engine.Containers.EnsureDeletedAsync(container.Id, CancellationToken.None);
-        await engine.EnsureDeletedAsync(path, CancellationToken.None);
+        await engine.Volumes.EnsureDeletedAsync(volume, CancellationToken.None);
         return true;
     }
 

@@ -31,20 +31,17 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     public async Task<ComposeNode> ReadAsync(NodeTraits node, IReadOnlySet<string> networks, CancellationToken cancellation)
     {
         var ofProject = Filter.Label(ProjectLabel, project);
-        var listed = await engine.GetAsync(
-            $"/containers/json?all=1&{Filter.Query(ofProject, Filter.Label(ContainerLabel))}", cancellation);
+        var listed = await engine.Containers.ListAsync(cancellation, ofProject, Filter.Label(ContainerLabel));
         // Any project can give its tasks these labels.
-        var containers = listed.AsArray().Where(container => container!["Labels"]!["com.docker.swarm.task.id"] is null)
-            .Select(container => ContainerOf(container!)).ToList();
+        var containers = listed.Where(container => !container.Labels!.ContainsKey("com.docker.swarm.task.id")).Select(ContainerOf).ToList();
         var inTheWay = new List<ComposeNetwork>();
         foreach (var network in await engine.Networks.ListAsync(cancellation, ofProject))
         {
             if (network.Scope != "local" || !networks.Contains(network.Name))
                 continue;
-            var members = (await engine.GetAsync($"/networks/{network.Id}", cancellation))["Containers"]?.AsObject() ?? [];
+            var members = (await engine.Networks.GetAsync(network.Id, cancellation)).Containers ?? [];
             var strangers = members.Where(member => !containers.Exists(container => container.Id == member.Key));
-            inTheWay.Add(
-                new(network.Id, network.Name, [.. strangers.Select(member => (string?)member.Value?["Name"] ?? member.Key)]));
+            inTheWay.Add(new(network.Id, network.Name, [.. strangers.Select(member => member.Value.Name ?? member.Key)]));
         }
         return new(node, containers, inTheWay);
     }
@@ -53,13 +50,13 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     public async Task StopAsync(ComposeContainer container, CancellationToken cancellation)
     {
         _containers.Add(await engine.Containers.GetJsonAsync(container.Id, cancellation));
-        await SetRestartPolicyAsync(container.Id, new JsonObject { ["Name"] = "no" }, cancellation);
-        await ChangeStateAsync(container.Id, "stop", cancellation);
+        await engine.Containers.SetRestartPolicyAsync(container.Id, new JsonObject { ["Name"] = "no" }, cancellation);
+        await engine.Containers.SetRunningAsync(container.Id, isRunning: false, cancellation);
     }
 
     public async Task RemoveAsync(ComposeNetwork network, CancellationToken cancellation)
     {
-        _networks.Add(await engine.GetAsync($"/networks/{network.Id}", cancellation));
+        _networks.Add(await engine.Networks.GetJsonAsync(network.Id, cancellation));
         await engine.Networks.EnsureDeletedAsync(network.Id, cancellation);
     }
 
@@ -75,7 +72,7 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
         var present = await engine.Networks.ListAsync(CancellationToken.None);
         var missing = _networks.FindAll(network => present.All(other => other.Id != (string?)network["Id"]));
         foreach (var network in missing)
-            await engine.PostAsync("/networks/create", Pick(network, s_networkSettings), CancellationToken.None);
+            await engine.Networks.CreateFromJsonAsync(Pick(network, s_networkSettings), CancellationToken.None);
 
         var failures = new List<string>();
         foreach (var container in Enumerable.Reverse(_containers))
@@ -92,25 +89,23 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
         return failures;
     }
 
-    private static ComposeContainer ContainerOf(JsonNode container) => new(
-        (string)container["Id"]!,
+    private static ComposeContainer ContainerOf(Types.ContainerSummary container) => new(
+        container.Id,
         // A link adds a name with a second slash.
-        container["Names"]!.AsArray().Select(name => ((string)name!).TrimStart('/'))
-            .MinBy(name => name.Contains('/', StringComparison.Ordinal)) ?? "",
-        (string?)container["Labels"]![ServiceLabel] ?? "",
-        IsRunning: (string?)container["State"] is "running" or "paused" or "restarting",
-        [.. (container["Mounts"]?.AsArray() ?? []).Select(mount => MountOf(mount!))
-            .OrderBy(mount => mount.Target, StringComparer.Ordinal)])
+        container.Names!.Select(name => name.TrimStart('/')).MinBy(name => name.Contains('/', StringComparison.Ordinal)) ?? "",
+        container.Labels!.GetValueOrDefault(ServiceLabel, ""),
+        IsRunning: container.State is "running" or "paused" or "restarting",
+        [.. (container.Mounts ?? []).Select(MountOf).OrderBy(mount => mount.Target, StringComparer.Ordinal)])
     {
-        IsOneOff = (string?)container["Labels"]!["com.docker.compose.oneoff"] == "True",
+        IsOneOff = container.Labels!.GetValueOrDefault("com.docker.compose.oneoff") == "True",
     };
 
-    private static Types.Mount MountOf(JsonNode mount) => new()
+    private static Types.Mount MountOf(Types.MountPoint mount) => new()
     {
-        Type = (string?)mount["Type"] ?? "",
-        Source = (string?)mount["Name"] ?? (string?)mount["Source"] ?? "",
-        Target = (string?)mount["Destination"] ?? "",
-        ReadOnly = (bool?)mount["RW"] != true,
+        Type = mount.Type,
+        Source = mount.Name.Length > 0 ? mount.Name : mount.Source,
+        Target = mount.Destination,
+        ReadOnly = !mount.RW,
     };
 
     private static JsonObject Pick(JsonNode from, string[] names) =>
@@ -126,30 +121,11 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
         {
             if (container["NetworkSettings"]?["Networks"]?[name] is not { } endpoint)
                 continue;
-            var leave = new JsonObject { ["Container"] = id, ["Force"] = true };
-            var join = new JsonObject { ["Container"] = id, ["EndpointConfig"] = Pick(endpoint, s_endpointSettings) };
-            await engine.PostAsync($"/networks/{name}/disconnect", leave, CancellationToken.None);
-            await engine.PostAsync($"/networks/{name}/connect", join, CancellationToken.None);
+            await engine.Networks.DisconnectAsync(name, id, force: true, CancellationToken.None);
+            await engine.Networks.ConnectAsync(name, id, Pick(endpoint, s_endpointSettings), CancellationToken.None);
         }
-        await SetRestartPolicyAsync(id, container["HostConfig"]!["RestartPolicy"]!.DeepClone(), CancellationToken.None);
+        await engine.Containers.SetRestartPolicyAsync(id, container["HostConfig"]!["RestartPolicy"]!.DeepClone(), CancellationToken.None);
         if ((bool?)container["State"]?["Running"] == true)
-            await ChangeStateAsync(id, "start", CancellationToken.None);
-    }
-
-    private Task<JsonNode?> SetRestartPolicyAsync(string id, JsonNode policy, CancellationToken cancellation) =>
-        engine.PostAsync($"/containers/{id}/update", new JsonObject { ["RestartPolicy"] = policy }, cancellation);
-
-    private async Task ChangeStateAsync(string id, string verb, CancellationToken cancellation)
-    {
-        try
-        {
-            // Other requests time out, and a database may have minutes to stop.
-            using var nothing = new ByteArrayContent([]);
-            await engine.UploadAsync($"/containers/{id}/{verb}", nothing, cancellation);
-        }
-        catch (DockerException e) when (e.Status == 304)
-        {
-            // It is in that state already.
-        }
+            await engine.Containers.SetRunningAsync(id, isRunning: true, CancellationToken.None);
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Skep.Docker;
 using Skep.Docker.Json;
@@ -45,14 +44,8 @@ internal sealed class SwarmApi(DockerApi api)
     public async Task<IReadOnlyList<Types.Node>> NodesAsync(CancellationToken cancellation) => await api.Nodes.ListAllAsync(cancellation);
 
     /// <summary>Does <c>docker events</c> for nodes.</summary>
-    public async IAsyncEnumerable<Types.EventMessage> NodeEventsAsync(
-        DateTimeOffset since, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var path = FormattableString.Invariant($"/events?since={since.ToUnixTimeSeconds()}&{Filter.Query(Filter.Type("node"))}");
-        using var lines = new StreamReader(await api.FollowAsync(path, cancellation));
-        while (await lines.ReadLineAsync(cancellation) is { } line)
-            yield return JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!;
-    }
+    public IAsyncEnumerable<Types.EventMessage> NodeEventsAsync(DateTimeOffset since, CancellationToken cancellation) =>
+        api.EventsAsync([Filter.Type("node")], since.ToUnixTimeSeconds(), until: null, cancellation);
 
     /// <summary>Keeps tasks off the managers. The simulated engines, which join later, run them all.</summary>
     public async Task DrainManagersAsync(CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts;
@@ -73,7 +72,8 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
             select new SpareMachine(name, node, new(node.ID, node.Description.Hostname, [], demand.ReasonToKeep(node) ?? data ?? "")))
             .ToLookup(machine => machine.Plan.Obstacle.Length == 0);
         var candidates = extras[true].ToDictionary(machine => machine.Node.ID);
-        var rows = candidates.Count == 0 ? [] : await AskAsync(api, new([.. candidates.Keys], group.Headroom!.Value), cancellation);
+        var rows = candidates.Count == 0 ? []
+            : await new RebalanceClient(api).PlanConsolidationAsync(new([.. candidates.Keys], group.Headroom!.Value), cancellation);
         return
         [
             .. rows.OrderBy(row => row.Obstacle.Length > 0).Select(row => candidates[row.NodeId] with { Plan = row }),
@@ -97,22 +97,6 @@ internal sealed class MachineConsolidator(ClusterSpec spec, ClusterHosts hosts, 
             (_withData[name], isFound) = ((why, now), true);
         }
         return isFound;
-    }
-
-    private static async Task<IReadOnlyList<ConsolidationRow>> AskAsync(
-        DockerApi api, ConsolidationRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            var body = JsonSerializer.SerializeToNode(request, RebalanceJson.Default.ConsolidationRequest)!;
-            var answer = await api.PostAsync("/skep/rebalance/consolidation", body, cancellation);
-            return answer.Deserialize(RebalanceJson.Default.IReadOnlyListConsolidationRow) ?? [];
-        }
-        catch (DockerException e) when (e.IsNotFound)
-        {
-            throw new CommandException(
-                "consolidate needs Skep's managers, of version 0.4.0 or later. Remove the key, or run: skep upgrade");
-        }
     }
 
     private async Task EmptyAsync(ManagerLink link, SpareMachine machine, MachineGroup group, CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Skep.Client;
 using Skep.Leader.Rebalancing;
 
@@ -7,24 +6,24 @@ namespace Skep.Operations.Autoscaling;
 /// <summary>Asks the managers for a plan that evens out the load, and has them carry it out.</summary>
 public sealed class RebalanceOperation(OperationContext context, DockerApi api)
 {
+    private readonly RebalanceClient _client = new(api);
+
     /// <param name="services">Empty for all.</param>
-    public Task<RebalanceReport> PlanAsync(IEnumerable<string> services, CancellationToken cancellation) => api.ReadAsync(
-        $"/skep/rebalance/plan?services={Uri.EscapeDataString(string.Join(',', services))}", RebalanceJson.Default.RebalanceReport,
-            cancellation);
+    public Task<RebalanceReport> PlanAsync(IEnumerable<string> services, CancellationToken cancellation) =>
+        _client.PlanAsync(services, cancellation);
 
     /// <returns>How many tasks have moved.</returns>
     public async Task<int> RunAsync(RebalanceReport plan, CancellationToken cancellation)
     {
         var ids = plan.Moves.Select(move => move.ServiceId).ToHashSet();
         var (poller, moved) = (new Poller(context.Clock) { Interval = TimeSpan.FromSeconds(1) }, 0);
-        await api.PostAsync("/skep/rebalance", JsonSerializer.SerializeToNode([.. ids], RebalanceJson.Default.StringArray)!,
-            cancellation);
+        await _client.StartAsync([.. ids], cancellation);
         context.Report("Rebalancing continues if you exit. To stop it: skep cluster pause");
         List<RebalanceProgress> progress;
         do
         {
             await poller.NextAsync(cancellation);
-            var all = await api.ReadAsync("/skep/rebalance", RebalanceJson.Default.IReadOnlyListRebalanceProgress, cancellation);
+            var all = await _client.ProgressAsync(cancellation);
             progress = [.. all.Where(service => ids.Contains(service.ServiceId))];
             if (progress.Sum(service => service.Moved) is var now && now > moved)
                 context.Report(

@@ -44,9 +44,9 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
     {
         try
         {
-            var info = await Api.GetAsync("/info", cancellation);
-            return $"{info["Architecture"]}" is [_, ..] architecture
-                ? new($"{info["Name"]}", $"{info["OSType"]}/{BuildPlatform.Normalize(architecture)}")
+            var info = await Api.InfoAsync(cancellation);
+            return info.Architecture is [_, ..] architecture
+                ? new(info.Name, $"{info.OSType}/{BuildPlatform.Normalize(architecture)}")
                 : throw new CommandException("the manager has no running engine");
         }
         catch (CommandException e)

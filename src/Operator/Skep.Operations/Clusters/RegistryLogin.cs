@@ -12,7 +12,7 @@ public static class RegistryLogin
 {
     public static async Task<LoginResult> RunAsync(DockerApi api, RegistryCredentials credentials, CancellationToken cancellation)
     {
-        await api.SendAsync("/auth", credentials.Message, cancellation);
+        await api.LogInAsync(credentials, cancellation);
         var isStock = !await api.IsSkepAsync(cancellation);
         var services = (await api.Services.ListAsync(cancellation))
             .Where(service => ImageName.RegistryOf(service.Spec.TaskTemplate.ContainerSpec?.Image ?? "") == credentials.Registry);

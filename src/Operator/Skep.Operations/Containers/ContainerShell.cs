@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Text;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Dashboard;
 
 namespace Skep.Operations.Containers;
@@ -39,23 +39,24 @@ public sealed class ContainerShell : IShell
 
     private readonly TaskContainer _container;
     private readonly DockerApi _engine;
-    private readonly string _id;
+    private readonly ExecClient _exec;
 
-    private ContainerShell(TaskContainer container, DockerApi engine, string id, Stream terminal) => (_container, _engine, _id, Terminal) = (container, engine, id, terminal);
+    private ContainerShell(TaskContainer container, DockerApi engine, ExecClient exec, Stream terminal) =>
+        (_container, _engine, _exec, Terminal) = (container, engine, exec, terminal);
 
     public Stream Terminal { get; }
 
     public static async Task<ContainerShell> OpenAsync(TaskContainer container, DockerApi engine, int columns, int rows, CancellationToken cancellation)
     {
         var request = new Types.ExecConfig { AttachStdin = true, AttachStdout = true, AttachStderr = true, Tty = true, Env = ["TERM=xterm"], Cmd = ["sh", "-c", Command] };
-        var id = await engine.Containers.CreateExecAsync(container.Id, request, cancellation);
-        var shell = new ContainerShell(container, engine, id, await StartAsync(await container.OpenEngineAsync(cancellation), id, cancellation));
+        var exec = await engine.Containers.CreateExecAsync(container.Id, request, cancellation);
+        var terminal = await StartAsync(await container.OpenEngineAsync(cancellation), exec.Id, cancellation);
+        var shell = new ContainerShell(container, engine, exec, terminal);
         await shell.ResizeAsync(columns, rows, cancellation);
         return shell;
     }
 
-    public Task ResizeAsync(int columns, int rows, CancellationToken cancellation) =>
-        _engine.PostAsync(string.Create(CultureInfo.InvariantCulture, $"/exec/{_id}/resize?h={rows}&w={columns}"), cancellation);
+    public Task ResizeAsync(int columns, int rows, CancellationToken cancellation) => _exec.ResizeAsync(columns, rows, cancellation);
 
     public async ValueTask DisposeAsync()
     {

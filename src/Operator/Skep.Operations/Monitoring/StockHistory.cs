@@ -1,8 +1,6 @@
-using System.Text.Json;
 using Skep.Client;
 using Skep.Dashboard;
 using Skep.Docker;
-using Skep.Docker.Json;
 using Skep.History;
 
 namespace Skep.Operations.Monitoring;
@@ -20,13 +18,7 @@ public static class StockHistory
         var nodes = await api.Nodes.ListAsync(cancellation);
         var tasks = await api.Tasks.ListAsync(cancellation);
         var (since, now) = (Math.Max(0, query.Since.ToUnixTimeSeconds()), DateTimeOffset.UtcNow.ToUnixTimeSeconds());
-        var events = new List<Types.EventMessage>();
-        var path = FormattableString.Invariant($"/events?since={since}&until={now}&{Filter.Query(Filter.SwarmScope)}");
-        using (var lines = new StreamReader(await api.FollowAsync(path, cancellation)))
-        {
-            while (await lines.ReadLineAsync(cancellation) is { } line)
-                events.Add(JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!);
-        }
+        var events = await api.EventsAsync([Filter.SwarmScope], since, until: now, cancellation).ToListAsync(cancellation);
         return query.Choose(
             OfTasks(tasks, services, nodes).Concat(events.Where(message => !IsLeaseRenewal(message)).Select(OfEvent))
             .OrderByDescending(entry => entry.At).Select(

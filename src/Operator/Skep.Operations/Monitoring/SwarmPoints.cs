@@ -19,7 +19,7 @@ public static class SwarmPoints
         {
             var nodes = await api.Nodes.ListAllAsync(limit.Token);
             var services = await api.Services.ListAsync(limit.Token);
-            await using var tasks = await api.FollowAsync("/tasks", limit.Token);
+            await using var tasks = await api.Tasks.OpenListAsync(limit.Token);
             return await MakeAsync(nodes, services, tasks, time, limit.Token);
         }
         catch (Exception e) when (e is JsonException or HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)

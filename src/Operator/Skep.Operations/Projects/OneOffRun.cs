@@ -106,8 +106,9 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         TaskContainer container, Types.ContainerSpec wanted, bool hasTty, CancellationToken cancellation)
     {
         using var engine = container.Connect();
-        var imageId = (string?)(await engine.Containers.GetJsonAsync(container.Id, cancellation))["Image"];
-        var image = (await engine.GetAsync(container.IsThroughManager ? $"/containers/{container.Id}/image" : $"/images/{imageId}/json", cancellation))["Config"];
+        var image = container.IsThroughManager
+            ? await engine.Containers.ImageConfigAsync(container.Id, cancellation)
+            : await engine.Images.ConfigAsync((await engine.Containers.GetAsync(container.Id, cancellation)).Image, cancellation);
         IEnumerable<string> Words(string name) => (image?[name] as JsonArray ?? []).Select(word => (string)word!);
         var command = OneOff.CommandOf(wanted, Words("Entrypoint"), Words("Cmd"));
         if (command.Count == 0)
@@ -115,8 +116,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
 
         var request = new Types.ExecConfig { AttachStdin = true, Cmd = ["sh", "-c", WatchdogScript] };
         var watchdog = await engine.Containers.CreateExecAsync(container.Id, request, cancellation);
-        await using var lifeline = await engine.AttachAsync(
-            $"/exec/{watchdog}/start", cancellation, new JsonObject { ["Detach"] = false });
+        await using var lifeline = await watchdog.AttachAsync(cancellation);
         return await NodeDocker.RunAsync(container, ["exec", hasTty ? "-it" : "-i", container.Id, .. command], cancellation);
     }
 

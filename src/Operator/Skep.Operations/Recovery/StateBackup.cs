@@ -46,7 +46,7 @@ public static class StateBackup
         {
             using (var target = files.Create(temporary))
             {
-                await api.DownloadAsync("/skep/backup", new Progress(context, target).Write, cancellation);
+                await api.Swarm.BackUpAsync(new Progress(context, target).Write, cancellation);
                 target.Sync();
             }
             // The received file is checked before it replaces an older backup.

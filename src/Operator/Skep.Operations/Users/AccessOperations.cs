@@ -117,7 +117,7 @@ public static class AccessOperations
                 "Docker's built-in managers do not support roles, namespaces or tokens. "
                 + "To migrate to Skep's managers: skep cluster adopt");
         if (grant.Permit.Namespace is [_, ..] space && session.Spec?.Namespaces.Any(listed => listed.Name == space) != true
-            && await session.Api.FindAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation) is null)
+            && await session.Api.Namespaces.FindAsync(space, cancellation) is null)
             session.Context.Warn(
                 $" there is no namespace {space}, so {grant.Name} can do nothing yet. To create it: skep namespace create {space}");
     }

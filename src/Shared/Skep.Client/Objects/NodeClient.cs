@@ -10,6 +10,9 @@ public sealed class NodeClient(DockerApi api) : ObjectReader<Types.Node>(api, "/
     public Task<IReadOnlyList<Types.Node>> ListAllAsync(CancellationToken cancellation, params Filter[] filters) =>
         base.ListAsync(cancellation, filters);
 
+    /// <summary>A node's volumes, which skepd lists and deletes.</summary>
+    public VolumeClient VolumesOf(string id) => new(Api, $"/skep{PathOf(id)}/volumes");
+
     public Task ApproveAsync(string id, CancellationToken cancellation) => Api.PostAsync($"/skep{PathOf(id)}/approve", cancellation);
 
     /// <inheritdoc cref="ObjectClient{T, TSpec}.UpdateAsync"/>

@@ -25,6 +25,10 @@ public class ObjectClient<T, TSpec>(DockerApi api, string path, Func<T, TSpec> s
         string id, ulong version, TSpec spec, CancellationToken cancellation, RegistryCredentials? credentials = null) =>
         Api.SendAsync($"{PathOf(id)}/update?version={version}", spec, cancellation, DockerApi.HeaderOf(credentials));
 
+    /// <summary>Like <see cref="ReplaceAsync"/>, but skepd refuses a secret whose data differs.</summary>
+    public Task ReplaceLabelsAsync(string id, ulong version, TSpec spec, CancellationToken cancellation) =>
+        Api.SendAsync($"{PathOf(id)}/update?version={version}&onlyLabels=1", spec, cancellation);
+
     public Task DeleteAsync(string id, CancellationToken cancellation) => Api.DeleteAsync(PathOf(id), cancellation);
 
     /// <summary>Deletes the object, unless it is gone already.</summary>

@@ -25,6 +25,9 @@ public class ObjectReader<T>(DockerApi api, string path)
         return [.. found.DistinctBy(one => one.ID)];
     }
 
+    /// <summary>The JSON of all objects, for a list that is too large for memory.</summary>
+    public Task<Stream> OpenListAsync(CancellationToken cancellation) => api.FollowAsync(path, cancellation);
+
     /// <param name="id">Its ID, the start of its ID, or its name.</param>
     public Task<T> GetAsync(string id, CancellationToken cancellation) => api.ReadAsync<T>(PathOf(id), cancellation);
 

@@ -5,6 +5,9 @@ public sealed class SwarmClient(DockerApi api)
 {
     public Task<Types.Swarm> GetAsync(CancellationToken cancellation) => api.ReadAsync<Types.Swarm>("/swarm", cancellation);
 
+    /// <summary>Like <see cref="GetAsync"/>, but null if the API answers 404.</summary>
+    public Task<Types.Swarm?> FindAsync(CancellationToken cancellation) => api.FindAsync<Types.Swarm>("/swarm", cancellation);
+
     /// <inheritdoc cref="ObjectClient{T, TSpec}.UpdateAsync"/>
     public Task UpdateAsync(Action<Types.ClusterSpec> change, CancellationToken cancellation) =>
         api.UpdateAsync("/swarm", change, cancellation);
@@ -23,6 +26,9 @@ public sealed class SwarmClient(DockerApi api)
 
     public Task UnlockAsync(string key, CancellationToken cancellation) =>
         api.SendAsync("/swarm/unlock", new Types.UnlockKey { Key = key }, cancellation);
+
+    /// <summary>Downloads a backup of the cluster's state from skepd.</summary>
+    public Task BackUpAsync(PartWriter write, CancellationToken cancellation) => api.DownloadAsync("/skep/backup", write, cancellation);
 
     public Task ForceLeaveAsync(CancellationToken cancellation) => api.PostAsync("/swarm/leave?force=1", cancellation);
 }

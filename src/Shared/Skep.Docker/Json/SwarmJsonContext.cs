@@ -21,7 +21,6 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(Types.JoinRequest))]
 [JsonSerializable(typeof(Types.UnlockKey))]
 [JsonSerializable(typeof(Types.IdResponse))]
-[JsonSerializable(typeof(IEnumerable<Types.IdResponse>))]
 [JsonSerializable(typeof(Types.ServiceCreateResponse))]
 [JsonSerializable(typeof(Types.ServiceUpdateResponse))]
 [JsonSerializable(typeof(IEnumerable<Types.NetworkResource>))]

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
 
 // What the engine alone answers. Of these types there is only what Skep reads and writes.
@@ -73,7 +74,12 @@ public sealed class VolumeListResponse
     public List<VolumeSummary> Volumes { get; set; } = [];
 }
 
-public sealed class VolumeSummary : AnnotatedSpec;
+public sealed class VolumeSummary : AnnotatedSpec
+{
+    /// <summary>Null unless it is a CSI volume of stock managers.</summary>
+    [OmitEmpty]
+    public JsonObject? ClusterVolume { get; set; }
+}
 
 /// <summary>A container in the answer of /containers/json.</summary>
 public sealed class ContainerSummary
@@ -81,6 +87,8 @@ public sealed class ContainerSummary
     public string Id { get; set; } = "";
 
     public List<string>? Names { get; set; }
+
+    public string ImageID { get; set; } = "";
 
     public Dictionary<string, string>? Labels { get; set; }
 
@@ -99,13 +107,18 @@ public sealed class MountPoint
 
     public bool RW { get; set; }
 
+    public string Type { get; set; } = "";
+
     public string Source { get; set; } = "";
+
+    public string Destination { get; set; } = "";
 }
 
 /// <summary>The answer of /containers/ID/json.</summary>
 public sealed class Container
 {
     public string Id { get; set; } = "";
+    public string Image { get; set; } = "";
     public HostConfig HostConfig { get; set; } = new();
 }
 

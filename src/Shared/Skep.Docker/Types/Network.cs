@@ -93,6 +93,9 @@ public sealed class NetworkResource
 /// <summary>A container in a network.</summary>
 public sealed class EndpointResource
 {
+    [OmitEmpty]
+    public string? Name { get; set; }
+
     /// <summary>With the length of the prefix, such as 10.0.0.2/24.</summary>
     public string IPv4Address { get; set; } = "";
 }

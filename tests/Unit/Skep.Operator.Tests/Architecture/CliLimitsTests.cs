@@ -49,7 +49,8 @@ public sealed partial class CliLimitsTests
     }
 
     [GeneratedRegex("""
-        ^(DockerApi|ObjectClient`2|(Service|Node|Network|Swarm)Client)\.(?!get_|Read|Get|Find|List|Info|Version|Is|Permit|Namespace|Connect$|Follow|Dispose)
+        ^(DockerApi|ObjectClient`2|(Service|Node|Network|Swarm|Image|Volume|Exec|Container)Client)
+            \.(?!get_|Read|Get|Find|List|Info|Version|Is|Permit|Namespace|Connect$|Follow|Dispose)
         | ^I?Ssh\. | ^SshSettings\.Open$ | ^OperationContext\.get_OpenSsh$ | ^Environment\.get_ProcessPath$
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Forbidden();
