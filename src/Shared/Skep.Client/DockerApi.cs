@@ -290,17 +290,9 @@ public sealed class DockerApi : IDisposable
     /// <summary>Sends a body of any size, such as an image, without a time limit. Returns the answer's text.</summary>
     public async Task<string> UploadAsync(string path, HttpContent body, CancellationToken cancellation)
     {
-        try
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = body };
-            using var answer = await _uploads.SendAsync(request, cancellation);
-            var text = await answer.Content.ReadAsStringAsync(cancellation);
-            return answer.IsSuccessStatusCode ? text : throw Refusal(answer, text);
-        }
-        catch (HttpRequestException e)
-        {
-            throw NoAnswer(e);
-        }
+        using var answer = await ForwardAsync(HttpMethod.Post, path, body, cancellation);
+        var text = await answer.Content.ReadAsStringAsync(cancellation);
+        return answer.IsSuccessStatusCode ? text : throw Refusal(answer, text);
     }
 
     public Task DeleteAsync(string path, CancellationToken cancellation) => CallAsync(HttpMethod.Delete, path, body: null, cancellation);
@@ -346,19 +338,20 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Opens an answer that may go on for ever. Only its beginning has a time limit.</summary>
-    public async Task<Stream> FollowAsync(string path, CancellationToken cancellation) => await (await OpenAsync(path, cancellation)).ReadAsStreamAsync(cancellation);
-
-    /// <summary>The same for the answer to what is posted.</summary>
-    public async Task<Stream> FollowAsync(string path, JsonNode body, CancellationToken cancellation) => await (await OpenAsync(path, cancellation, body)).ReadAsStreamAsync(cancellation);
+    /// <param name="body">What is posted; null for a GET.</param>
+    public async Task<Stream> FollowAsync(string path, CancellationToken cancellation, JsonNode? body = null)
+    {
+        using var request = RequestOf(body is null ? HttpMethod.Get : HttpMethod.Post, path, body?.ToJsonString());
+        var answer = await AnswerAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+        return await answer.ReadAsStreamAsync(cancellation);
+    }
 
     /// <summary>Opens a connection in both directions, such as that to a container's standard streams.</summary>
     public async Task<Stream> AttachAsync(string path, CancellationToken cancellation, JsonNode? body = null)
     {
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, path);
-            if (body is not null)
-                request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+            using var request = RequestOf(HttpMethod.Post, path, body?.ToJsonString());
             request.Headers.Connection.Add("Upgrade");
             request.Headers.Upgrade.Add(new("tcp"));
             var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
@@ -446,7 +439,8 @@ public sealed class DockerApi : IDisposable
         limit.CancelAfter(_client.Timeout);
         try
         {
-            using var answer = await OpenAsync(path, limit.Token);
+            using var request = RequestOf(HttpMethod.Get, path, json: null);
+            using var answer = await AnswerAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             return await read(answer, limit.Token);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -455,13 +449,16 @@ public sealed class DockerApi : IDisposable
         }
     }
 
-    /// <summary>Returns the answer when its head is there.</summary>
-    private async Task<HttpContent> OpenAsync(string path, CancellationToken cancellation, JsonNode? body = null)
+    private static HttpRequestMessage RequestOf(HttpMethod method, string path, string? json) =>
+        new(method, path) { Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json") };
+
+    /// <summary>Returns the answer's content, unless the request is refused.</summary>
+    /// <param name="until">Whether it waits for the answer's head, or for all of it.</param>
+    private async Task<HttpContent> AnswerAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken cancellation)
     {
         try
         {
-            using var request = body is null ? new HttpRequestMessage(HttpMethod.Get, path) : new(HttpMethod.Post, path) { Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json") };
-            var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            var answer = await _client.SendAsync(request, until, cancellation);
             if (answer.IsSuccessStatusCode)
                 return answer.Content;
             using (answer)
@@ -476,21 +473,11 @@ public sealed class DockerApi : IDisposable
     /// <returns>The answer's text.</returns>
     private async Task<string> CallAsync(HttpMethod method, string path, string? body, CancellationToken cancellation, (string Name, string Value)? header = null)
     {
-        try
-        {
-            using var request = new HttpRequestMessage(method, path);
-            if (body is not null)
-                request.Content = new StringContent(body, Encoding.UTF8, "application/json");
-            if (header is var (name, value))
-                request.Headers.Add(name, value);
-            using var answer = await _client.SendAsync(request, cancellation);
-            var text = await answer.Content.ReadAsStringAsync(cancellation);
-            return answer.IsSuccessStatusCode ? text : throw Refusal(answer, text);
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
-        {
-            throw NoAnswer(e);
-        }
+        using var request = RequestOf(method, path, body);
+        if (header is var (name, value))
+            request.Headers.Add(name, value);
+        using var answer = await AnswerAsync(request, HttpCompletionOption.ResponseContentRead, cancellation);
+        return await answer.ReadAsStringAsync(cancellation);
     }
 
     private CommandException NoAnswer(Exception failure)

@@ -8,7 +8,7 @@ public sealed class ExecClient(DockerApi api, string id)
     public string Id => id;
 
     /// <summary>Starts the command, and returns its output.</summary>
-    public Task<Stream> StartAsync(CancellationToken cancellation) => api.FollowAsync($"/exec/{id}/start", new JsonObject(), cancellation);
+    public Task<Stream> StartAsync(CancellationToken cancellation) => api.FollowAsync($"/exec/{id}/start", cancellation, new JsonObject());
 
     /// <summary>Starts the command, and returns a connection to its input too.</summary>
     public Task<Stream> AttachAsync(CancellationToken cancellation) =>

@@ -48,10 +48,11 @@ internal sealed class ClusterFigures
             state.Services.Values.Select(service => (Service: service, Counts: state.Tasks.CountsOf(service.Id))).ToList(),
             state.Networks.Values.ToList(),
             state.Cluster?.RootCa?.CaCert));
+        string RoleOf(Wire.Node node) => SwarmRole.Of(_managers.IsManager(node.Id)).ToString();
+        static string StateOf(Wire.Node node) => Words.NodeState.Of(node.Status?.State ?? default);
         _nodes = nodes.FindAll(node => node.IsTrusted());
-        UntrustedNodes = nodes.Where(node => !node.IsTrusted()).CountBy(node => Words.NodeState.Of(node.Status.State)).ToDictionary();
-        Nodes = _nodes
-            .CountBy(node => (_managers.IsManager(node.Id) ? "manager" : "worker", Words.NodeState.Of(node.Status?.State ?? default), Words.Availability.Of(node.Spec?.Availability ?? default)))
+        UntrustedNodes = nodes.Where(node => !node.IsTrusted()).CountBy(StateOf).ToDictionary();
+        Nodes = _nodes.CountBy(node => (RoleOf(node), StateOf(node), Words.Availability.Of(node.Spec?.Availability ?? default)))
             .ToDictionary();
         AllServices = [.. services.Select(s => Of(s.Service, s.Counts, failures.GetValueOrDefault(s.Service.Id)))];
         Services = [.. AllServices.OrderByDescending(s => s.IsShort).ThenBy(s => s.IsUpdated).ThenByDescending(s => s.Failures).ThenByDescending(s => s.Wanted).Take(MaxServices)];
