@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Skep.Stacks;
 
 namespace Skep.Volumes;
@@ -25,13 +24,12 @@ public static class FileVolumeCleanup
     public static async Task RemoveAsync(DockerApi engine, string project, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(engine);
-        var filter = new JsonObject { ["label"] = new JsonArray($"{VolumeLabels.Files}={project}") };
-        var listed = await engine.GetAsync($"/volumes?filters={Uri.EscapeDataString(filter.ToJsonString())}", cancellation);
-        foreach (var name in (listed["Volumes"] as JsonArray ?? []).Select(volume => (string?)volume?["Name"]).Where(VolumeLabels.IsFiles))
+        var listed = await engine.Volumes.ListAsync(cancellation, Filter.Label(VolumeLabels.Files, project));
+        foreach (var name in listed.Select(volume => volume.Name).Where(VolumeLabels.IsFiles))
         {
             try
             {
-                await engine.EnsureDeletedAsync($"/volumes/{name}", cancellation);
+                await engine.Volumes.EnsureDeletedAsync(name, cancellation);
             }
             catch (DockerException e) when (e.Status == 409)
             {

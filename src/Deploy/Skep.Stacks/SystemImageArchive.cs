@@ -36,7 +36,7 @@ public sealed record SystemImageArchive(string Path, string Tag, string Architec
     public async Task LoadAsync(DockerApi engine, CancellationToken cancellation)
     {
         using var body = new StreamContent(File.OpenRead(Path)) { Headers = { ContentType = new("application/x-tar") } };
-        var answer = await engine.UploadAsync("/images/load?quiet=1", body, cancellation);
+        var answer = await engine.Images.LoadAsync(body, cancellation);
         if (answer.Contains("\"error\"", StringComparison.Ordinal))
             throw new CommandException($"the engine cannot load the system image {Path}: {answer.Trim()}");
     }

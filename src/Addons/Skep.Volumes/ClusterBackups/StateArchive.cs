@@ -20,7 +20,7 @@ public static class StateArchive
                 + "Specify skepd's socket: skep volume enable-backups --docker-socket /run/skep.sock");
         var before = await api.Nodes.ListAsync(cancellation);
         await using var state = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose);
-        await api.DownloadAsync("/skep/backup", state.Write, cancellation);
+        await api.Swarm.BackUpAsync(state.Write, cancellation);
         state.Position = 0;
         // All that the state may have.
         var nodes = (await api.Nodes.ListAsync(cancellation)).UnionBy(before, node => node.ID);

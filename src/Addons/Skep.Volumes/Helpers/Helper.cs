@@ -88,7 +88,7 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
 
     private async Task RefuseDuringRecoveryAsync(CancellationToken cancellation)
     {
-        if ((await context.Api.FindAsync<Types.Swarm>("/swarm", cancellation))?.Spec.Labels?.GetValueOrDefault(VolumeLabels.Recovery) is not { } recovery)
+        if ((await context.Api.Swarm.FindAsync(cancellation))?.Spec.Labels?.GetValueOrDefault(VolumeLabels.Recovery) is not { } recovery)
             return;
         throw new CommandException(recovery == VolumeLabels.Drill
             ? "this cluster is a test copy from skep cluster recover --drill, "

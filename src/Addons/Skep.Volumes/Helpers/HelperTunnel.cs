@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Skep.Stacks.Engine;
 
 namespace Skep.Volumes.Helpers;
@@ -34,12 +33,13 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
     {
         if (!await WaitUntilRunningAsync(stream, cancellation))
             return;
-        await ChangeAsync("none/disconnect");
+        // It is not cancelled, because a container that ends while it joins leaks its address too.
+        await context.Api.Networks.DisconnectAsync("none", _name, force: false, CancellationToken.None);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await ChangeAsync($"{network}/connect");
+                await context.Api.Networks.ConnectAsync(network, _name, endpoint: null, CancellationToken.None);
                 return;
             }
             catch (DockerException) when (attempt < MaxAttempts)
@@ -48,10 +48,6 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
             }
         }
     }
-
-    /// <summary>It is not cancelled, because a container that ends while it joins leaks its address too.</summary>
-    private Task<JsonNode?> ChangeAsync(string action) =>
-        context.Api.PostAsync($"/networks/{action}", new JsonObject { ["Container"] = _name }, CancellationToken.None);
 
     private async Task<bool> WaitUntilRunningAsync(ProcessStream stream, CancellationToken cancellation)
     {

@@ -153,7 +153,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
         try
         {
             var spec = new Types.SecretSpec { Name = secret.Spec.Name, Labels = secret.Spec.Labels, Data = content };
-            await _api.SendAsync($"/secrets/{secret.ID}/update?version={secret.Version.Index}&onlyLabels=1", spec, cancellation);
+            await _api.Secrets.ReplaceLabelsAsync(secret.ID, secret.Version.Index, spec, cancellation);
             return true;
         }
         catch (DockerException)

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Stacks.Records;
@@ -79,7 +78,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
     {
         try
         {
-            return await _api.FindAsync<JsonNode>($"/volumes/{Uri.EscapeDataString(volume)}", cancellation) is not null;
+            return await _api.Volumes.FindAsync(volume, cancellation) is not null;
         }
         catch (DockerException e) when (e.Status >= 500)
         {

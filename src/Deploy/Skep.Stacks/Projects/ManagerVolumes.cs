@@ -75,8 +75,7 @@ public sealed class ManagerVolumes(DeployContext context, string project)
     {
         try
         {
-            await _api.DeleteAsync($"{PathOf(node)}/{Uri.EscapeDataString(volume)}?force={(removesContainers ? 1 : 0)}",
-                cancellation);
+            await _api.Nodes.VolumesOf(node).DeleteAsync(volume, force: removesContainers, cancellation);
             return true;
         }
         catch (DockerException e) when (e.Status == 409)
@@ -85,8 +84,6 @@ public sealed class ManagerVolumes(DeployContext context, string project)
         }
     }
 
-    private static string PathOf(string node) => $"/skep/nodes/{Uri.EscapeDataString(node)}/volumes";
-
-    private async Task<List<Types.VolumeSummary>> ListAsync(string node, CancellationToken cancellation) =>
-        (await _api.ReadAsync<Types.VolumeListResponse>(PathOf(node), cancellation)).Volumes;
+    private Task<List<Types.VolumeSummary>> ListAsync(string node, CancellationToken cancellation) =>
+        _api.Nodes.VolumesOf(node).ListAsync(cancellation);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Projects;
@@ -68,18 +67,16 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
             context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
             return;
         }
-        var path = $"/volumes/{Uri.EscapeDataString(volume)}";
-        if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
+        if (await engine.Volumes.FindAsync(volume, cancellation) is not { } found)
             return;
-        var labels = found["Labels"]?.AsObject().ToDictionary(label => label.Key, label => (string?)label.Value ?? "");
-        if (!copy.IsCertain && !ProjectVolume.IsCreatedBy(project, labels))
+        if (!copy.IsCertain && !ProjectVolume.IsCreatedBy(project, found.Labels))
             throw new CommandException(
                 $"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");
 
         await new Poller(context.Clock, ContainerTimeout)
             .UntilAsync(() => RemoveContainersAsync(engine, volume, cancellation), cancellation);
-        await engine.EnsureDeletedAsync($"/volumes/{Uri.EscapeDataString(VolumeLabels.StagingPrefix + volume)}", cancellation);
-        await engine.EnsureDeletedAsync(path, cancellation);
+        await engine.Volumes.EnsureDeletedAsync(VolumeLabels.StagingPrefix + volume, cancellation);
+        await engine.Volumes.EnsureDeletedAsync(volume, cancellation);
         context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
     }
 
