@@ -1,7 +1,6 @@
 using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes.Helpers;
-using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
 using static Skep.Volumes.Helpers.HelperRequest;
 
