@@ -6,7 +6,7 @@ namespace Skep.Leader;
 /// </summary>
 public interface IRule
 {
-    /// <summary>Replaces all notes by new ones made from the state. Called when this manager becomes the leader.</summary>
+    /// <summary>Makes the notes from the state. Called once, when this manager becomes the leader: each term has new rules.</summary>
     void Rebuild(ClusterState state, DateTimeOffset now);
 
     /// <summary>Called for every change of the working state. Only notes what must be looked at, in O(1).</summary>
@@ -19,5 +19,5 @@ public interface IRule
     bool HasWork { get; }
 
     /// <summary>The time at which the next work becomes due; null if none does.</summary>
-    DateTimeOffset? NextDue { get; }
+    DateTimeOffset? NextDue => null;
 }

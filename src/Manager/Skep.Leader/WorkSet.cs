@@ -29,13 +29,6 @@ internal sealed class WorkSet<T> where T : notnull
         return true;
     }
 
-    public void Clear()
-    {
-        _members.Clear();
-        _order.Clear();
-        GiveBackMemory();
-    }
-
     // A burst may add a million tasks once. Without this, dozens of bytes for each would stay allocated.
     private void GiveBackMemory()
     {

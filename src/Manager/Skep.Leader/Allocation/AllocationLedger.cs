@@ -29,7 +29,7 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
 
     public SubnetTable Subnets { get; } = new();
 
-    public NumberPool VxlanIds { get; private set; } = new(FirstVxlanId, LastVxlanId);
+    public NumberPool VxlanIds { get; } = new(FirstVxlanId, LastVxlanId);
 
     /// <summary>The id of the ingress network of one owner's nodes; null until that is allocated.</summary>
     public string? IngressOf(string owner) => _ingressByOwner.GetValueOrDefault(owner);
@@ -53,11 +53,6 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
 
     public void Rebuild(ClusterState state)
     {
-        _networks.Clear();
-        _ports.Clear();
-        Subnets.Clear();
-        VxlanIds = new NumberPool(FirstVxlanId, LastVxlanId);
-        _ingressByOwner.Clear();
         _state = state;
         foreach (var network in state.Networks.Values)
             UpdateNetwork(null, network);

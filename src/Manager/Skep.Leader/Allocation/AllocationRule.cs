@@ -34,6 +34,8 @@ public sealed class AllocationRule : IIndexingRule
 
     private ClusterState _state = new();
     private InheritedTasks _inherited = new([]);
+
+    /// <summary>The ingress network is created only with the cluster. A new leader must not: an operator may have removed it.</summary>
     private bool _isNewCluster;
     private bool _lacksPredefined;
 
@@ -42,8 +44,6 @@ public sealed class AllocationRule : IIndexingRule
     public bool HasWork =>
         _isNewCluster || _lacksPredefined || _networks.Count > 0 || _services.Count > 0 || _nodes.Count > 0
         || _tasks.Count > 0 || _fewTasks.Count > 0 || _freed.Count > 0 || _inherited.Any;
-
-    public DateTimeOffset? NextDue => null;
 
     public void Index(ClusterState state)
     {
@@ -62,16 +62,7 @@ public sealed class AllocationRule : IIndexingRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        foreach (var queue in new[] { _networks, _services, _nodes, _tasks, _fewTasks })
-            queue.Clear();
-        foreach (var waiting in new[] { _waitingTasks, _waitingNodes })
-            waiting.Clear();
-        _failedNetworks.Clear();
-        _failedServices.Clear();
-        _freed.Clear();
         _ledger.BeginTerm();
-        // The ingress network is created only with the cluster. A new leader must not create it again: an operator may have removed it.
-        _isNewCluster = false;
         _lacksPredefined = state.Cluster is not null;
         // Objects are taken by age, so that equal states lead to equal decisions.
         foreach (var network in state.Networks.Values.OrderBy(n => n.Meta.Version.Index).ThenBy(n => n.Id, StringComparer.Ordinal))

@@ -8,12 +8,6 @@ internal sealed class NodeAddresses
     private readonly Dictionary<UInt128, int> _counts = [];
     private readonly SortedSet<UInt128> _subnets = [];
 
-    public void Clear()
-    {
-        _counts.Clear();
-        _subnets.Clear();
-    }
-
     /// <summary>Notes that a node's address has changed. Null stands for a node that is new or removed.</summary>
     public void Update(string? old, string? address)
     {

@@ -23,13 +23,6 @@ internal sealed class SubnetTable
     /// <summary>New subnets keep away from these.</summary>
     public NodeAddresses Nodes { get; } = new();
 
-    public void Clear()
-    {
-        Nodes.Clear();
-        _held.Clear();
-        _resting.Clear();
-    }
-
     public bool Overlaps(IpPrefix subnet) => _held.Exists(h => h.Overlaps(subnet) && !_resting.Contains(h));
 
     public void Take(IpPrefix subnet)

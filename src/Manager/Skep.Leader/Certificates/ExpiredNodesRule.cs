@@ -16,8 +16,6 @@ public sealed class ExpiredNodesRule : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _ends.Clear();
-        _next.Clear();
         foreach (var node in state.Nodes.Values.Where(IsDown))
             Watch(node);
     }

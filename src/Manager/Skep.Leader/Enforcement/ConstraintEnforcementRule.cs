@@ -23,8 +23,6 @@ public sealed class ConstraintEnforcementRule : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _nodes.Clear();
-        _sweep.Clear();
         foreach (var id in state.Nodes.Keys.Order(StringComparer.Ordinal))
             _sweep.Add(id);
         NextDue = now;

@@ -12,7 +12,6 @@ internal sealed class HoldIndex(NodeLoads nodes, Action<string> onReleased)
 
     public void Rebuild(ClusterState state)
     {
-        _holders.Clear();
         foreach (var service in HeldRooms.Holders(state))
             Add(state, service);
     }

@@ -26,8 +26,6 @@ public sealed class RoomReleaseRule : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _due.Clear();
-        _changed.Clear();
         _began = now;
         foreach (var service in state.Services.Values.Where(HeldRooms.HoldsRoom))
             _changed.Add(service.Id);

@@ -28,9 +28,6 @@ public sealed class NodeMoveRule : IRule
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _state = state;
-        _nodes.Clear();
-        _draining.Clear();
-        _waits.Clear();
         NoteAll();
     }
 

@@ -26,7 +26,7 @@ public sealed class MissingNodesRule : IRule
     private readonly Dictionary<string, DateTimeOffset> _deadlines = [];
     private readonly PriorityQueue<string, DateTimeOffset> _timers = new();
     private readonly HashSet<string> _ignored = []; // nodes that are down, or belong to the other instance
-    private EvictionPause _pause = new();
+    private readonly EvictionPause _pause = new();
     private bool _someReturned;
     private bool _someLeft;
     private bool _isForced;
@@ -43,14 +43,8 @@ public sealed class MissingNodesRule : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _deadlines.Clear();
-        _timers.Clear();
-        _ignored.Clear();
-        _pause = new();
-        _nodes.Clear();
         foreach (var nodeId in state.Nodes.Keys)
             _nodes.Add(nodeId);
-        (_managersChanged, _membersGone) = (false, 0);
         _termBegins = true;
     }
 

@@ -11,12 +11,8 @@ public sealed class UnseenNodesRule : IRule
 
     public bool HasWork => _unseen.Count > NodeLimits.NodesNeverSeen;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _unseen.Clear();
-        _inOrder.Clear();
         foreach (var node in state.Nodes.Values.Where(node => node.Description is null).OrderBy(node => node.Meta.CreatedAt.ToDateTimeOffset()))
             Note(node);
     }

@@ -22,15 +22,9 @@ public sealed class GlobalServices(RestartSupervisor restarts, UpdateSupervisor 
 
     public bool HasWork => _services.Count > 0 || _nodes.Count > 0 || _tasks.Count > 0;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _state = state;
-        _services.Clear();
-        _nodes.Clear();
-        _tasks.Clear();
-        _global.Clear();
         foreach (var service in state.Services.Values)
             NoteService(service);
         foreach (var task in state.Tasks.Unsteady)

@@ -27,17 +27,9 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
 
     public bool HasWork => _services.Count > 0 || _tasks.Count > 0 || _nodes.Count > 0;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _state = state;
-        _services.Clear();
-        _tasks.Clear();
-        _nodes.Clear();
-        _nextSlots.Clear();
-        _global.Clear();
-        _waiting.Clear();
         foreach (var service in state.Services.Values)
             NoteService(service);
         if (_services.Count == 0)

@@ -8,12 +8,8 @@ public sealed class RemovedServices : IRule
 
     public bool HasWork => _services.Count > 0 || _tasks.Count > 0;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _services.Clear();
-        _tasks.Clear();
         foreach (var serviceId in state.Tasks.ByService.Select(tasks => tasks.First().ServiceId).Except(state.Services.Keys))
             _services.Enqueue(serviceId);
     }

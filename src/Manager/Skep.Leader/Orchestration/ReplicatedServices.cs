@@ -19,15 +19,9 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
 
     public bool HasWork => _services.Count > 0 || _tasks.Count > 0 || _nodes.Count > 0 || _plans.Count > 0;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _state = state;
-        _services.Clear();
-        _tasks.Clear();
-        _nodes.Clear();
-        _plans.Clear();
         foreach (var service in state.Services.Values)
             NoteService(service);
         foreach (var task in NodeStates.TasksInQuestion(state))

@@ -11,7 +11,6 @@ internal sealed class RestartHistory
 
     public void Rebuild(ClusterState state)
     {
-        _byService.Clear();
         var slots = state.Tasks.Unsteady
             .Where(task => task.Spec.Spec.Restart is { MaxAttempts: > 0 } && state.Services.ContainsKey(task.ServiceId))
             .Select(task => (task.ServiceId, task.SlotKey));

@@ -30,11 +30,6 @@ public sealed class RestartSupervisor : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _waits.Clear();
-        _waitsByOldTask.Clear();
-        _timers.Clear();
-        _stopped.Clear();
-        _lostNodes.Clear();
         _history.Rebuild(state);
         foreach (var task in state.Tasks.Unsteady)
         {

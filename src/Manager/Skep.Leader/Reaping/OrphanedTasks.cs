@@ -21,9 +21,6 @@ public sealed class OrphanedTasks : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _downSince.Clear();
-        _timers.Clear();
-        _tasks.Clear();
         foreach (var node in state.Nodes.Values)
             NoteNode(node);
     }

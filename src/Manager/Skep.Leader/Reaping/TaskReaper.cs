@@ -18,13 +18,9 @@ public sealed class TaskReaper : IRule
 
     public bool HasWork => _slots.Count > 0 || _tasks.Count > 0 || _unread is not null;
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _state = state;
-        _slots.Clear();
-        _tasks.Clear();
         _unread = state.Tasks.History.Any() ? state.Tasks.History.GetEnumerator() : null;
         foreach (var task in state.Tasks.Unsteady)
         {

@@ -24,8 +24,6 @@ public sealed class TaskMover : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _moving.Clear();
-        _changed.Clear();
         _moving.UnionWith(state.Services.Values.Where(HasMoves).Select(service => service.Id));
         _next = now;
     }

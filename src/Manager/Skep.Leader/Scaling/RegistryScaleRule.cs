@@ -13,8 +13,6 @@ internal sealed class RegistryScaleRule : IRule
 
     public bool HasWork { get; private set; }
 
-    public DateTimeOffset? NextDue => null;
-
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _serviceId = state.ServiceByName(BuiltInRegistry.Service)?.Id;

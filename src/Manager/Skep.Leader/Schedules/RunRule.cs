@@ -22,11 +22,6 @@ public sealed class RunRule(RestartSupervisor restarts) : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _changed.Clear();
-        _scheduled.Clear();
-        _active.Clear();
-        _deadlines.Clear();
-        NextDue = null;
         foreach (var service in state.Services.Values)
             Note(service.Id, service);
     }

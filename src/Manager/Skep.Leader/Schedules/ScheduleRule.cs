@@ -30,10 +30,6 @@ public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _changed.Clear();
-        _due.Clear();
-        _cronjobs.Clear();
-        NextDue = null;
         foreach (var service in state.Services.Values)
             Note(service.Id, service);
     }

@@ -56,7 +56,7 @@ internal sealed class AssignmentPlan(Action<TaskSpecRecord, NodeLoad> onAdded)
             turn.Emit(new Mutation { AssignTask = new AssignTask { TaskId = _taskIds[i], NodeId = _nodeIds[(int)_nodes[i]] } });
     }
 
-    public void Clear()
+    private void Clear()
     {
         _taskIds.Clear();
         _nodes.Clear();

@@ -20,9 +20,6 @@ internal sealed class NodeLoads
 
     public void Rebuild(ClusterState state)
     {
-        _byId.Clear();
-        _sorted.Clear();
-        _byOwner = null;
         foreach (var node in state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal))
             _sorted.Add(Add(state, node));
         // Only the failures that are still in the history are known, which is better than none.

@@ -27,8 +27,6 @@ internal sealed class ReplacedTasks(NodeLoads nodes, Action<string> onChanged)
     /// <summary>Finds the tasks whose successors a former leader has placed.</summary>
     public void Rebuild(ClusterState state)
     {
-        foreach (var (task, _) in _replaced.Values.ToList())
-            Mark(task, isReplaced: false);
         foreach (var service in state.Services.Values.Where(service => service.IsUpdating()))
         {
             foreach (var slot in state.Tasks.SplitSlots(service.Id).Others)

@@ -101,22 +101,10 @@ public sealed partial class SchedulingRule : IIndexingRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _preemption.Clear();
-        _groups.Clear();
-        _queue.Clear();
-        _preassigned.Clear();
-        _refusedByNode.Clear();
-        _changedNodes.Clear();
-        _stopped.Clear();
-        _toldTooLittle.Clear();
-        _withVolumes.Clear();
-        _withAffinity.Clear();
         _affinities = AffinityIndex.Of(state);
         _priorities = PriorityIndex.Of(state);
-        _plan.Clear();
         _holds.Rebuild(state);
         _replaced.Rebuild(state);
-        _recordsChanged = _placesChanged = _prioritiesChanged = false;
         _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
         _orders.Avoid(_doubtEnds is null ? [] : [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)]);
         _inherited = new(state.Tasks.ListUnassigned());

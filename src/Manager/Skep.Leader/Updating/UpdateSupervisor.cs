@@ -21,12 +21,7 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
 
     public DateTimeOffset? NextDue => _updates.Count == 0 ? null : _updates.Values.Min(update => update.NextDue);
 
-    public void Rebuild(ClusterState state, DateTimeOffset now)
-    {
-        _state = state;
-        _updates.Clear();
-        _ready.Clear();
-    }
+    public void Rebuild(ClusterState state, DateTimeOffset now) => _state = state;
 
     public void Note(Change change)
     {
