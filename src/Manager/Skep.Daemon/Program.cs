@@ -68,10 +68,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         var skep = new SkepProgram(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
         var managerOptions = new ManagerOptions
         {
-            Faults = faults,
-            Loads = loads,
-            Repositories = skep,
-            Volumes = skep.ConfirmVolumesAsync,
+            Errands = new(faults, loads, Repositories: skep, skep.ConfirmVolumesAsync),
             Requests = history.Copier,
         };
         await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), managerOptions, TimeProvider.System, logs);

@@ -13,9 +13,3 @@ public interface IManagerPeers
 /// <summary>Another manager.</summary>
 /// <param name="ManagerId">The manager's key in <see cref="State.ClusterState.Managers"/>.</param>
 public sealed record ManagerPeer(string ManagerId, ChannelBase Channel);
-
-/// <summary>For a manager that is alone in its cluster.</summary>
-public sealed class NoPeers : IManagerPeers
-{
-    public IReadOnlyList<ManagerPeer> Others => [];
-}

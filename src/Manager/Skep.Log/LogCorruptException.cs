@@ -4,21 +4,10 @@ namespace Skep.Log;
 /// Acknowledged data on disk is damaged. Continuing could break a promise to another manager or to a client. The message is one line with the file, the place, the
 /// damage and what to do.
 /// </summary>
-public sealed class LogCorruptException : IOException
+public sealed class LogCorruptException(string file, long offset, string what)
+    : IOException($"{file}: damaged at byte {offset}: {what}; {WhatToDo}")
 {
     internal const string WhatToDo =
         "if other managers have a quorum, move this manager's data directory away and "
         + "join the cluster again as a new manager (see skep status). Otherwise restore a backup: skep cluster restore";
-
-    public LogCorruptException(string file, long offset, string what)
-        : base($"{file}: damaged at byte {offset}: {what}; {WhatToDo}")
-    {
-        File = file;
-        Offset = offset;
-    }
-
-    public string File { get; }
-
-    /// <summary>The place of the damage, in bytes from the beginning of the file.</summary>
-    public long Offset { get; }
 }

@@ -37,7 +37,7 @@ public sealed class ClusterMember : IDisposable
         Service = new ManagerService(
             new ManagerSelf(notes.Present.ManagerId, run), Store, _proposer, () => ManagerRules.After(() => Leader.LastOther),
             () => world.NewBytes(32), world.Time, world.Loggers.CreateLogger<ManagerService>(), _link, world.LoopScheduler,
-            () => ManagerErrands.Create(Replica, Leadership!, world));
+            () => world.Errands.Create(Replica, Leadership!, world.Time, world.Loggers));
         Leadership = new Leadership(Service, world.Time, world.Loggers.CreateLogger<Leadership>());
     }
 

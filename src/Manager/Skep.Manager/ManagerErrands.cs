@@ -7,17 +7,25 @@ using Skep.Leader.Errands;
 
 namespace Skep.Manager;
 
-/// <summary>The leader's errands. They run side by side.</summary>
-internal static class ManagerErrands
+/// <summary>The leader's errands, and the I/O that they need. They run side by side.</summary>
+/// <param name="Faults">Who hears of faults; null: nobody.</param>
+/// <param name="Loads">Who measures loads; null: nothing is rebalanced or scaled.</param>
+/// <param name="Repositories">Who deploys the repositories that are followed; null: nobody.</param>
+/// <param name="Volumes">Null if volume records are confirmed only by hand.</param>
+public sealed record ManagerErrands(
+    FaultOutlet? Faults = null, ILoadSource? Loads = null, IRepositories? Repositories = null, VolumeConfirmer? Volumes = null)
 {
-    public static IReadOnlyList<IErrand> Create(IReplica replica, Leadership leadership, MemberWorld world) =>
-    [
-        new KeepMembership(replica, leadership.PassOnAsync, world.Time, world.Loggers.CreateLogger<KeepMembership>()),
-        .. world.Faults is { } outlet ? [new ReportFaults(outlet, world.Time, world.Loggers.CreateLogger<ReportFaults>())] : (IErrand[])[],
-        .. world.Loads is { } loads
-            ? [new Rebalance(loads, world.Time), new EmptyNodes(loads, world.Time), new FollowLoad(loads, world.Time)]
-            : (IErrand[])[],
-        .. world.Repositories is { } repositories ? [new FollowRepositories(repositories, world.Time)] : (IErrand[])[],
-        .. world.Volumes is { } confirm ? [new ConfirmVolumes(confirm, world.Time)] : (IErrand[])[],
-    ];
+    internal IReadOnlyList<IErrand> Create(IReplica replica, Leadership leadership, TimeProvider time, ILoggerFactory loggers)
+    {
+        List<IErrand> errands = [new KeepMembership(replica, leadership.PassOnAsync, time, loggers.CreateLogger<KeepMembership>())];
+        if (Faults is not null)
+            errands.Add(new ReportFaults(Faults, time, loggers.CreateLogger<ReportFaults>()));
+        if (Loads is not null)
+            errands.AddRange(new Rebalance(Loads, time), new EmptyNodes(Loads, time), new FollowLoad(Loads, time));
+        if (Repositories is not null)
+            errands.Add(new FollowRepositories(Repositories, time));
+        if (Volumes is not null)
+            errands.Add(new ConfirmVolumes(Volumes, time));
+        return errands;
+    }
 }

@@ -1,9 +1,5 @@
 using Grpc.Core;
 using Skep.Dispatch;
-using Skep.Errands.Faults;
-using Skep.Errands.Load;
-using Skep.Errands.Repositories;
-using Skep.Errands.Volumes;
 
 namespace Skep.Manager;
 
@@ -34,15 +30,5 @@ public sealed record MemberWorld
 
     public DispatchOptions Dispatch { get; init; } = new();
 
-    /// <summary>Who hears of faults; null: nobody.</summary>
-    public FaultOutlet? Faults { get; init; }
-
-    /// <summary>Who measures loads; null: nothing is rebalanced or scaled.</summary>
-    public ILoadSource? Loads { get; init; }
-
-    /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
-    public IRepositories? Repositories { get; init; }
-
-    /// <summary>Null if volume records are confirmed only by hand.</summary>
-    public VolumeConfirmer? Volumes { get; init; }
+    public ManagerErrands Errands { get; init; } = new();
 }

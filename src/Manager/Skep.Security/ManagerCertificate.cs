@@ -32,9 +32,6 @@ public sealed class ManagerCertificate
     /// <summary>The roots that the cluster trusts: its root, and the next one too while the root rotates. <see cref="Trust"/> replaces them.</summary>
     public ByteString RootPem => _rootPem;
 
-    /// <summary>Raised after a renewal. Connections that are opened from now on present the new certificate.</summary>
-    public event Action? Renewed;
-
     /// <summary>The present certificate with its private key. Read this again for each new connection.</summary>
     public X509Certificate2 Certificate => _loaded.Certificate;
 
@@ -91,7 +88,6 @@ public sealed class ManagerCertificate
         _files.Write(certificatePem.Span, keyPem);
         // The old certificate is not disposed, because a handshake may still use it.
         _loaded = Load(_files);
-        Renewed?.Invoke();
     }
 
     /// <summary>Stores the roots that the cluster trusts.</summary>

@@ -49,9 +49,13 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
             SeenByNodes = manager => world.Seams.SeenByNodes(manager, skepd.Time),
             IsBehind = () => host.Handshakes.IsBehind(world.Loop.Now),
             Dispatch = world.Options.Dispatch,
-            Loads = new SimulatedLoads(world, host.Random, skepd.Time),
-            Repositories = new SimulatedRepository(world, host.Random, skepd.Time),
-            Faults = new FaultOutlet(new ReportReceiver(world, world.Reports, host.Random, skepd.Time), new RecentFailures(), (_, _, _) => Task.FromResult<IReadOnlyList<string>>([])),
+            Errands = new(
+                Loads: new SimulatedLoads(world, host.Random, skepd.Time),
+                Repositories: new SimulatedRepository(world, host.Random, skepd.Time),
+                Faults: new FaultOutlet(
+                    new ReportReceiver(world, world.Reports, host.Random, skepd.Time),
+                    new RecentFailures(),
+                    (_, _, _) => Task.FromResult<IReadOnlyList<string>>([]))),
         });
         Leader = new LeaderService(Service);
         Service.Failed += fault => world.Loop.Fail("managers do not stop by themselves", $"{host.Name}: {fault}");

@@ -1,8 +1,5 @@
 using Skep.Dispatch;
-using Skep.Errands.Faults;
-using Skep.Errands.Load;
-using Skep.Errands.Repositories;
-using Skep.Errands.Volumes;
+using Skep.Manager;
 
 namespace Skep.Daemon.Swarm;
 
@@ -12,17 +9,7 @@ internal sealed record ManagerOptions
     /// <summary>Times and limits of the services for nodes.</summary>
     public DispatchOptions Dispatch { get; init; } = new();
 
-    /// <summary>Who hears of faults while this manager leads; null: nobody.</summary>
-    public FaultOutlet? Faults { get; init; }
-
-    /// <summary>Who measures loads while this manager leads; null: nobody.</summary>
-    public ILoadSource? Loads { get; init; }
-
-    /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
-    public IRepositories? Repositories { get; init; }
-
-    /// <inheritdoc cref="Manager.MemberWorld.Volumes"/>
-    public VolumeConfirmer? Volumes { get; init; }
+    public ManagerErrands Errands { get; init; } = new();
 
     /// <summary>Shares the audit log with the other managers; null: there is none.</summary>
     public History.RequestCopier? Requests { get; init; }

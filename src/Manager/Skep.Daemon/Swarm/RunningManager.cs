@@ -43,10 +43,7 @@ internal sealed class RunningManager : IOpenMember
             HasTimeToSpare = new IdleTime().WasThere,
             IsBehind = () => _server?.IsBehind == true,
             Dispatch = options.Dispatch,
-            Faults = options.Faults,
-            Loads = options.Loads,
-            Repositories = options.Repositories,
-            Volumes = options.Volumes,
+            Errands = options.Errands,
         });
         Peers = new ManagerPeers(notes.Present, Member.Store, certificate, new ClusterTrust(certificate, time));
         _transport = new GrpcTransport(Peers.ChannelOf, time, loggers.CreateLogger<GrpcTransport>());
