@@ -26,7 +26,6 @@ public static partial class SourceFaults
 
     private static string? Find(string name, string text, Func<string, string?> fault)
     {
-        ArgumentNullException.ThrowIfNull(text);
         foreach (var (index, line) in text.Split('\n').Index())
         {
             if (fault(line) is { } found)

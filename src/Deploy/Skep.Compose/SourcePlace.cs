@@ -8,7 +8,6 @@ public static class SourcePlace
     /// <returns>Like compose.yaml:7. What stands nowhere, because it was merged from elsewhere, is found at what holds it; null if nothing of it is there.</returns>
     public static string? Of(IReadOnlyList<(string Name, string Text)> files, string place)
     {
-        ArgumentNullException.ThrowIfNull(files);
         var (found, length) = ((string?)null, 0);
         foreach (var (name, text) in files)
         {

@@ -16,8 +16,6 @@ public static class Translation
     /// <param name="state">Null for a cluster that knows nothing of the project.</param>
     public static Deployment Of(Project project, IProjectFiles files, ProjectState? state = null)
     {
-        ArgumentNullException.ThrowIfNull(project);
-        ArgumentNullException.ThrowIfNull(files);
         state ??= new();
         var findings = new Findings();
         UnusedKeys.Find(project, findings);
@@ -68,7 +66,6 @@ public static class Translation
     /// <summary>What can be said without a cluster: all but the bind mounts. Its refusals hold for every cluster.</summary>
     public static Deployment OutlineOf(Project project, IProjectFiles files)
     {
-        ArgumentNullException.ThrowIfNull(project);
         var services = project.Services.ToDictionary(service => service.Key, service => service.Value with
         {
             Volumes = service.Value.Volumes?.Where(mounted => mounted.Type != "bind").ToList(),

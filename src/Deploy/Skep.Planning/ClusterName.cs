@@ -12,7 +12,6 @@ public static class ClusterName
 
     public static string Of(string name)
     {
-        ArgumentNullException.ThrowIfNull(name);
         var plain = new string([.. name.Select(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' ? letter : '-')]).Trim('-', '_');
         return plain.Length <= MostLetters ? plain : $"{plain[..(MostLetters - 9)].TrimEnd('-', '_')}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))[..8]}";
     }

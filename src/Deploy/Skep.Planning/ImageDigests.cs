@@ -9,7 +9,6 @@ public static class ImageDigests
     /// <param name="all">False for GitOps, which looks up only those of changed services and with pull_policy: always.</param>
     public static IReadOnlyList<string> ToResolve(Deployment deployment, ClusterFacts cluster, bool all)
     {
-        ArgumentNullException.ThrowIfNull(deployment);
         return
         [
             .. deployment.Services.Where(service => !service.Spec.IsFileService() && (all || FollowsTag(service, cluster)))

@@ -14,7 +14,6 @@ public static partial class PlanText
 
     public static IEnumerable<string> Lines(DeployPlan plan)
     {
-        ArgumentNullException.ThrowIfNull(plan);
         foreach (var note in PlanNotes.Lines(plan))
             yield return note;
         if (plan.Refusals.Any())
@@ -39,7 +38,6 @@ public static partial class PlanText
     /// <returns>Null unless services wait for a lost node.</returns>
     public static string? WhyNotRunning(DeployPlan plan)
     {
-        ArgumentNullException.ThrowIfNull(plan);
         var reasons = plan.Services.Where(step => step.WaitsForLostNode).GroupBy(step => step.Node!.Value.Hostname, step => step.Name)
             .Select(node => $"{string.Join(", ", node)} cannot run without {node.Key}. "
                 + $"Bring the node back, or if it is lost for good: skep node recover {node.Key}");

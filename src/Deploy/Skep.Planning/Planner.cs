@@ -12,9 +12,6 @@ public static class Planner
 {
     public static DeployPlan Plan(Deployment deployment, ClusterFacts cluster, PlanOptions options)
     {
-        ArgumentNullException.ThrowIfNull(deployment);
-        ArgumentNullException.ThrowIfNull(cluster);
-        ArgumentNullException.ThrowIfNull(options);
         if (deployment.IsPartial)
             deployment = PartialRelease.LeaveOthers(deployment, cluster);
         // A release of 0.3.0 may have such aliases.
@@ -88,10 +85,6 @@ public static class Planner
     /// <param name="written">The names of the services that it created, updated or removed.</param>
     public static DeployPlan PlanUndo(DeployPlan failed, ClusterFacts before, IReadOnlySet<string> written, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(failed);
-        ArgumentNullException.ThrowIfNull(before);
-        ArgumentNullException.ThrowIfNull(written);
-        ArgumentNullException.ThrowIfNull(cluster);
         var deployment = ToRestore(failed.Project, before, written) with { IsAddon = failed.Release.IsAddon };
         var steps = deployment.Services.Select(service => ServiceSteps.OfUndo(service, before, cluster)).ToList();
         var created = cluster.Services.Where(

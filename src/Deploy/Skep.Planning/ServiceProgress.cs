@@ -39,7 +39,6 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
 
     public static ServiceProgress Of(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(service);
         var spec = service.Spec;
         var byVersion = tasks.Where(task => task.Status.Message != JobPlaceholder.Message)
             .ToLookup(task => SpecDiff.IsCurrent(task, service, cluster));

@@ -47,7 +47,6 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
     /// <returns>Whether it is ready.</returns>
     public bool Observe(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster, TimeSpan now, Readiness? readiness)
     {
-        ArgumentNullException.ThrowIfNull(service);
         Progress = ServiceProgress.Of(service, tasks, cluster);
         if (_earlierFailures is null)
         {

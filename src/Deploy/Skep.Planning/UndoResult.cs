@@ -10,8 +10,6 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
     /// <param name="before">The cluster before the deployment.</param>
     public static UndoResult Of(string project, ClusterFacts before, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(before);
-        ArgumentNullException.ThrowIfNull(cluster);
         var current = cluster.Releases.Current;
         var differences = DifferencesOf(cluster).Order(StringComparer.Ordinal).ToList();
         if (before.Services.Count == 0 && cluster.Services.Count == 0)

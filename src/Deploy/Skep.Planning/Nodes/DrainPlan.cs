@@ -12,8 +12,6 @@ public sealed record DrainPlan(
     /// <param name="abandoned">A service whose data is all named here need not wait.</param>
     public static DrainPlan Of(NodeCost cost, DataFacts facts, IReadOnlySet<string> abandoned)
     {
-        ArgumentNullException.ThrowIfNull(cost);
-        ArgumentNullException.ThrowIfNull(facts);
         var node = cost.Node;
         var tasks = facts.Tasks.Where(task => task.NodeID == node.ID && task.IsWanted() && !task.HasEnded()).ToLookup(task => task.ServiceID);
         var data = cost.Data.Where(one => one is { Evidence: DataEvidence.Current, Kind: not DataKind.Images }).ToLookup(one => one.Service);

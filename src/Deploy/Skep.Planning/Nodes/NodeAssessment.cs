@@ -17,7 +17,6 @@ public sealed class NodeAssessment
 
     public NodeAssessment(DataFacts facts)
     {
-        ArgumentNullException.ThrowIfNull(facts);
         Facts = facts;
         _services = facts.Services.ToDictionary(service => service.ID);
         _readyNodes = [.. facts.Nodes.Where(node => node.Status.State == NodeState.Ready).Select(node => node.ID)];
@@ -50,7 +49,6 @@ public sealed class NodeAssessment
     /// <param name="leaving">The IDs of other nodes that go with it, so that their copies of images do not count.</param>
     public IReadOnlyList<LocalData> DataOn(Node node, IReadOnlySet<string>? leaving = null)
     {
-        ArgumentNullException.ThrowIfNull(node);
         var disk = Facts.Disks.GetValueOrDefault(node.ID);
         var ofServices = OfTasks(node, disk).Concat(OfServicesWithoutTasks(node, disk)).Concat(OfRecords(node, disk))
             .OrderBy(data => data.Evidence).DistinctBy(data => (data.Kind, data.Name, data.Service)).ToList();

@@ -42,7 +42,6 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     /// <param name="leaving">The IDs of all nodes that the command takes away for good.</param>
     public static NodeCost Of(Node node, NodeAction action, NodeAssessment assessment, IReadOnlySet<string>? leaving = null)
     {
-        ArgumentNullException.ThrowIfNull(assessment);
         var data = assessment.DataOn(node, leaving);
         // Each new task gets a new anonymous volume, on any node.
         bool IsLostOnRestart(LocalData one) => one.Kind == DataKind.AnonymousVolume && node.Spec.Availability != "drain";

@@ -38,8 +38,6 @@ public sealed record TemporaryPlacement(string Constraint)
     /// <summary>The placements by which a service waits for a node.</summary>
     public static IEnumerable<TemporaryPlacement> Of(Service service, Node node)
     {
-        ArgumentNullException.ThrowIfNull(service);
-        ArgumentNullException.ThrowIfNull(node);
         List<TemporaryPlacement> known = [WaitOn(node.ID)];
         if (node.Spec.Labels?.ContainsKey(NodeLabel(service.ID)) == true)
             known.Add(WaitOnNodes(service.ID, [node.ID], tasksOnNode: 1));
@@ -48,7 +46,6 @@ public sealed record TemporaryPlacement(string Constraint)
 
     public void AddTo(ServiceSpec spec)
     {
-        ArgumentNullException.ThrowIfNull(spec);
         if (spec.Constraints().Contains(Constraint))
             return;
         var (labels, placement) = (spec.Labels ??= [], spec.TaskTemplate.Placement ??= new());

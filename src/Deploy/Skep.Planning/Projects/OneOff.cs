@@ -21,7 +21,6 @@ public static class OneOff
     /// <param name="node">See <see cref="NodeFor"/>.</param>
     public static ServiceSpec SpecOf(ServiceSpec service, string id, string? node)
     {
-        ArgumentNullException.ThrowIfNull(service);
         var task = ServiceSpecs.Copy(service.TaskTemplate);
         var container = task.ContainerSpec!;
         var names = (task.Networks ?? []).SelectMany(network => network.Aliases ?? []).Append(service.Name).ToHashSet();
@@ -66,7 +65,6 @@ public static class OneOff
         ServiceSpec service, IEnumerable<SwarmTask> tasks, IReadOnlyDictionary<string, VolumeRecord> records,
         string preferred)
     {
-        ArgumentNullException.ThrowIfNull(service);
         if (service.PinnedNode() is { } pinned)
             return pinned;
         var record = service.TaskTemplate.LocalVolumes().Select(records.GetValueOrDefault)
@@ -86,7 +84,6 @@ public static class OneOff
     public static IReadOnlyList<string> CommandOf(
         ContainerSpec container, IEnumerable<string> entrypoint, IEnumerable<string> command)
     {
-        ArgumentNullException.ThrowIfNull(container);
         var arguments = container.Args ?? [];
         return container.Command switch
         {

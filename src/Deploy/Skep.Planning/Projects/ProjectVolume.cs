@@ -27,7 +27,6 @@ public sealed record ProjectVolume(string Name)
     /// <param name="releases">Those of all projects.</param>
     public static IReadOnlyList<ProjectVolume> Of(string project, ClusterFacts cluster, IEnumerable<Release> releases)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         var specs = cluster.Services.Select(service => service.Spec).Where(spec => !spec.IsOneOff())
             .UnionBy(SpecsOf(cluster.Releases.Current ?? cluster.Releases.Latest), spec => spec.Name);
         var earlierFiles = cluster.Releases.All.SelectMany(SpecsOf).SelectMany(spec => MountsOf(spec, cluster))

@@ -26,8 +26,6 @@ public static class RestartPlan
     /// <param name="cluster">With all nodes.</param>
     public static DeployPlan Of(string project, IReadOnlyCollection<string> names, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(names);
-        ArgumentNullException.ThrowIfNull(cluster);
         var specs = cluster.Services.Select(service => service.Spec)
             .Where(spec => !ProjectServices.IsInOtherNamespace(spec.Name))
             .Where(spec => names.Count == 0 ? !spec.IsFileService() && WhyNot(spec) is null : names.Contains(spec.Name));

@@ -9,7 +9,6 @@ public static class Adoption
     /// <summary>Whether the cluster runs a deployment that no release records.</summary>
     public static bool IsNeeded(ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         if (cluster.Releases.Latest is null)
             return cluster.Services.Count > 0;
         return cluster.Services.Any(service => !service.Spec.IsJob() && IsUnrecorded(service.Spec, cluster.Releases));

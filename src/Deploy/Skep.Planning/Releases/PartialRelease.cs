@@ -11,7 +11,6 @@ public static class PartialRelease
     /// <summary>The part of a project that these services and their dependencies need.</summary>
     public static Deployment Select(Deployment project, IEnumerable<string> keys)
     {
-        ArgumentNullException.ThrowIfNull(project);
         var needed = InStartOrder(project.Services, keys).Select(service => service.Key).ToHashSet();
         var services = project.Services.Where(service => needed.Contains(service.Key)).ToList();
         var others = project.Services.Where(service => !needed.Contains(service.Key)).Select(service => service.Key).ToList();

@@ -64,7 +64,6 @@ public sealed record Release(string Project, int Number)
     /// <returns>Null for another config.</returns>
     public static Release? Parse(ConfigSpec config)
     {
-        ArgumentNullException.ThrowIfNull(config);
         var labels = new ReleaseLabels(config.Labels ?? []);
         return labels.Number == 0 ? null : new(labels.Project, labels.Number)
         {

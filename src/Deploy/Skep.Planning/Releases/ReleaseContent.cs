@@ -23,7 +23,6 @@ public static class ReleaseContent
 
     public static byte[] Write(Deployment deployment)
     {
-        ArgumentNullException.ThrowIfNull(deployment);
         var json = ToJson(deployment);
         // Outside ToJson, because another node alone makes no new release.
         json["bindNodes"] = new JsonObject(deployment.Services.Where(service => service.BindNode is not null)

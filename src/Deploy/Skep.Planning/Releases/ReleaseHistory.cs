@@ -35,7 +35,6 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
 
     private IEnumerable<(WantedService Service, List<string> Lines)> ChangesOf(Release release)
     {
-        ArgumentNullException.ThrowIfNull(release);
         var before = All.LastOrDefault(other => other.Number < release.Number && other.Outcome == Release.Succeeded);
         List<string> LinesOf(WantedService service) => before?.FindService(service.Name) is { } old
             ? [.. Specs.SpecDiff.Of(old.Spec, service.Spec, new()).Select(PlanText.Of)]

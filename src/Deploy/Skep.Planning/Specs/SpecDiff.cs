@@ -22,8 +22,6 @@ public static class SpecDiff
 {
     public static IReadOnlyList<FieldChange> Of(ServiceSpec present, ServiceSpec wanted, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(present);
-        ArgumentNullException.ThrowIfNull(cluster);
         var before = new SpecFields(cluster.NetworkNames, cluster.FormerFiles).Read(present);
         var after = new SpecFields(cluster.NetworkNames, cluster.FormerFiles).Read(wanted);
         // The docker command adds the platforms that the image's registry lists.
@@ -45,8 +43,6 @@ public static class SpecDiff
     /// <summary>Whether a task runs what its service has now.</summary>
     public static bool IsCurrent(SwarmTask task, Service service, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(task);
-        ArgumentNullException.ThrowIfNull(service);
         if (service.JobStatus is { } job)
             return (task.JobIteration?.Index ?? 0) == job.JobIteration.Index;
         var changes = Of(new() { TaskTemplate = task.Spec }, new() { TaskTemplate = service.Spec.TaskTemplate }, cluster);

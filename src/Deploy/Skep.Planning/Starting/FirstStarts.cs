@@ -10,7 +10,6 @@ public static class FirstStarts
     /// <param name="cluster">Before the deployment, and so after its rollback.</param>
     public static string Remedy(string volume, string project, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
         var users = string.Join(' ', cluster.UsersOf(volume).Select(service => service.Spec.Name));
         // Only admins can delete a single volume, and a project that has run may have other data.
         var afresh = !cluster.Permit.IsConfined && cluster.Namespace.Length == 0

@@ -10,7 +10,6 @@ public sealed partial class ServiceNeeds
 
     public ServiceNeeds(IReadOnlyList<WantedService> services)
     {
-        ArgumentNullException.ThrowIfNull(services);
         static bool DependsOn(WantedService service, WantedService other) => service.After.ContainsKey(other.Key);
         var declared = Closure(services, DependsOn);
         var hosts = services.ToDictionary(service => service.Name, service => HostsIn(service.Spec));

@@ -24,7 +24,6 @@ public static class StartPeriods
     /// <summary>The container as it was before <see cref="Extend(ContainerSpec, TimeSpan)"/>.</summary>
     public static ContainerSpec Declared(ContainerSpec container)
     {
-        ArgumentNullException.ThrowIfNull(container);
         if (container.Labels?.GetValueOrDefault(Label) is not { } label)
             return container;
         var copy = ServiceSpecs.Copy(container);
@@ -40,7 +39,6 @@ public static class StartPeriods
     /// <summary>For a deployed service, whose image is not known. A longer period stays.</summary>
     public static ContainerSpec Extend(ContainerSpec container, TimeSpan timeout)
     {
-        ArgumentNullException.ThrowIfNull(container);
         return container.Healthcheck?.StartPeriod >= Nanoseconds(timeout)
             ? container
             : Extend(container, container.Healthcheck ?? new(), timeout);

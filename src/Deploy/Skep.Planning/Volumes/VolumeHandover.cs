@@ -13,8 +13,6 @@ public static class VolumeHandover
     public static string? BusySource(
         ServiceStep step, IReadOnlyList<Service> services, IEnumerable<SwarmTask> tasks, ClusterFacts cluster)
     {
-        ArgumentNullException.ThrowIfNull(step);
-        ArgumentNullException.ThrowIfNull(cluster);
         // The tasks of a lost node never end. The managers replace them regardless, as for any service.
         bool IsNearby(SwarmTask task) =>
             (step.Node is not { } node || task.NodeID == node.Id) && cluster.FindNode(task.NodeID)?.Status.State == NodeState.Ready;
@@ -32,7 +30,6 @@ public static class VolumeHandover
 
     private static IEnumerable<string> SourcesOf(ServiceStep step)
     {
-        ArgumentNullException.ThrowIfNull(step);
         var startsTasks = step.RestartsTasks || step.Spec.Replicas() > step.Present?.Spec.Replicas();
         var task = step.Spec.TaskTemplate;
         return startsTasks ? task.WrittenSources().Intersect(step.Wanted.Data).Concat(task.Devices()) : [];
