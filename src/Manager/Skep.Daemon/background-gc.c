@@ -5,6 +5,9 @@
 // million tasks on a busy machine, that takes long enough for engines to leave and for managers to call an election.
 //
 // The linker's --wrap sends the runtime's call here. A runtime without these symbols fails to link.
+//
+// To check it, pin skepd to one CPU and create 400,000 tasks. With symbols, WKS::gc_heap::full_gc_counts counts blocking
+// collections. Without this file, they showed in two of six starts.
 #include <stdbool.h>
 #include <unistd.h>
 
