@@ -139,7 +139,7 @@ public sealed class TranslationTests
     }
 
     [Fact]
-    public void What_a_cluster_passes_over_is_said()
+    public void Ignored_settings_are_reported()
     {
         _project.Add("/srv/settings/db.conf");
         var deployment = Of("""

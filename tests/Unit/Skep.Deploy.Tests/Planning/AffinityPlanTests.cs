@@ -28,7 +28,7 @@ public sealed class AffinityPlanTests : PlanFixture
         ["b", "b"], PlanWith(Attached(Wanted("app", "files")), Database).Services.Select(step => step.Node?.Hostname[..1]));
 
     [Fact]
-    public void What_attracts_is_created_first() => Assert.Equal(
+    public void The_targets_of_affinity_are_created_first() => Assert.Equal(
         ["db", "cache", "app"], PlanWith(Labelled(Wanted("app"), "prefer", "cache"), Database, Wanted("cache")).Services.Select(step => step.Name));
 
     [Theory]

@@ -41,7 +41,7 @@ public sealed class RpcCallTests
     }
 
     [Fact]
-    public void What_is_no_message_is_refused()
+    public void Compressed_and_oversized_messages_are_refused()
     {
         Assert.Equal(StatusCode.Unimplemented, Assert.Throws<RpcException>(() => _call.Take(new byte[] { 1, 0, 0, 0, 1, 0 })).StatusCode);
         Assert.Equal(StatusCode.ResourceExhausted, Assert.Throws<RpcException>(() => _call.Take(new byte[] { 0, 0xff, 0xff, 0xff, 0xff, 0 })).StatusCode);

@@ -51,7 +51,11 @@ public sealed class RpcHeadersTests
     [InlineData("ffffffffffff")]
     [InlineData("000b677270632d73746174757301")]
     [InlineData("4801787f")]
-    public void What_is_no_block_is_refused(string block) => Assert.Throws<InvalidDataException>(() => ResponseHeaders.Read(Convert.FromHexString(block.Length % 2 == 0 ? block : block + "0")));
+    public void A_malformed_header_block_is_refused(string block)
+    {
+        var bytes = Convert.FromHexString(block.Length % 2 == 0 ? block : block + "0");
+        Assert.Throws<InvalidDataException>(() => ResponseHeaders.Read(bytes));
+    }
 
     [Fact]
     public void Headers_take_a_byte_each_once_the_peer_knows_them()

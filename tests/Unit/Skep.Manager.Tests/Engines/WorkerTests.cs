@@ -56,7 +56,7 @@ public sealed class WorkerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_desired_never_goes_back()
+    public void A_task_that_was_shut_down_is_not_started_again()
     {
         Update(("t", Wire.TaskState.Shutdown));
         Update(("t", Wire.TaskState.Running));

@@ -396,7 +396,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Who_is_no_voter_never_stands()
+    public void Only_voters_start_an_election()
     {
         var cluster = Cluster.Of(1, learners: 1);
         var stranger = cluster.Add(9);

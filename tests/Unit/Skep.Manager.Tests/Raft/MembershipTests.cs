@@ -180,7 +180,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void Who_is_removed_cannot_unseat_the_leader()
+    public void A_removed_member_cannot_unseat_the_leader()
     {
         var cluster = Cluster.Led(3);
         cluster.Isolate(3);

@@ -76,7 +76,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Who_cannot_lead_is_refused()
+    public void A_transfer_needs_a_leader_and_another_voter()
     {
         var cluster = Cluster.Led(2, learners: 1);
         Assert.Equal(TransferStatus.Invalid, cluster[1].Node.TransferLeader(1));

@@ -39,7 +39,7 @@ public sealed class CallerLimitsTests : RawCallerTest
     }
 
     [Fact]
-    public async Task Who_leaves_too_much_unfinished_loses_the_connection()
+    public async Task Too_many_bytes_of_unfinished_messages_close_the_connection()
     {
         s_allowed.SetResult();
         await OpenAsync();

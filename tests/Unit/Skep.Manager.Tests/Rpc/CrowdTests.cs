@@ -46,7 +46,7 @@ public sealed class CrowdTests
     }
 
     [Fact]
-    public void Who_leaves_makes_room()
+    public void A_caller_that_leaves_frees_its_place()
     {
         var crowd = new Crowd(1);
         for (var i = 0; i < 10; i++)

@@ -21,7 +21,7 @@ public sealed class OwnThreadTests : IDisposable
     }
 
     [Fact]
-    public async Task What_awaits_goes_on_there()
+    public async Task An_await_resumes_on_the_same_thread()
     {
         var thread = await ThreadAsync();
         await StartAsync(async () =>
@@ -37,7 +37,7 @@ public sealed class OwnThreadTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_waits_for_it_does_not_lend_it_his_thread()
+    public async Task A_synchronous_task_is_not_inlined_on_the_callers_thread()
     {
         var thread = await ThreadAsync();
         Thread? ranOn = null;
@@ -46,7 +46,7 @@ public sealed class OwnThreadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_task_that_fails_does_not_end_it()
+    public async Task A_failed_task_does_not_end_the_thread()
     {
         var thread = await ThreadAsync();
         await Assert.ThrowsAsync<InvalidOperationException>(() => QueueAsync(() => throw new InvalidOperationException()).WaitAsync(Limit));
@@ -69,7 +69,7 @@ public sealed class OwnThreadTests : IDisposable
     }
 
     [Fact]
-    public async Task What_goes_on_after_its_end_does_so_elsewhere()
+    public async Task An_await_resumes_on_the_thread_pool_after_disposal()
     {
         var awaited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Thread? wentOnAt = null;

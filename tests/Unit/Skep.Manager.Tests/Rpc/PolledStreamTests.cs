@@ -21,7 +21,7 @@ public sealed class PolledStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_comes_is_read_and_then_the_end()
+    public async Task Reads_return_all_data_and_then_the_end_of_the_stream()
     {
         var (stream, peer) = await PairAsync();
         var reading = ReadAllAsync(stream);
@@ -192,7 +192,7 @@ public sealed class PolledStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_waits_is_woken_when_he_gives_up()
+    public async Task Cancellation_ends_a_pending_read()
     {
         var (stream, _) = await PairAsync();
         using var givesUp = new CancellationTokenSource();

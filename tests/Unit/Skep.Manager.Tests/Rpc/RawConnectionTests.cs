@@ -8,7 +8,7 @@ namespace Skep.UnitTests.Rpc;
 public sealed class RawConnectionTests : RawCallerTest
 {
     [Fact]
-    public async Task It_greets_and_answers()
+    public async Task A_unary_call_gets_headers_data_and_trailers()
     {
         await OpenAsync();
         await SendAsync(FrameType.Headers, Frame.EndHeaders, 1, Headers("/test.Echo/Unary"));
@@ -54,7 +54,7 @@ public sealed class RawConnectionTests : RawCallerTest
     }
 
     [Fact]
-    public async Task What_is_not_gRPC_is_told_so()
+    public async Task Another_content_type_gets_status_415()
     {
         await OpenAsync();
         await SendAsync(FrameType.Headers, Frame.EndHeaders | Frame.EndStream, 1, Headers("/test.Echo/Unary", "text/html"));
@@ -80,7 +80,7 @@ public sealed class RawConnectionTests : RawCallerTest
     [Theory]
     [InlineData("GET / HTTP/1.1\r\nHost: example.org\r\n\r\n")]
     [InlineData("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\t")]
-    public async Task What_does_not_speak_HTTP_2_is_left(string words)
+    public async Task A_connection_without_HTTP_2_is_closed(string words)
     {
         await ConnectAsync();
         await Stream.WriteAsync(Encoding.ASCII.GetBytes(words));

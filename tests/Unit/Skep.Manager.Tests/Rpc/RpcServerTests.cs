@@ -108,7 +108,7 @@ public sealed class RpcServerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_called_is_unimplemented()
+    public async Task An_unknown_method_is_unimplemented()
     {
         var method = new Method<string, string>(MethodType.Unary, "test.Echo", "Other", EchoService.Unary.RequestMarshaller, EchoService.Unary.ResponseMarshaller);
         var refusal = await Assert.ThrowsAsync<RpcException>(() => _client.AsyncUnaryCall(method, null, default, "").ResponseAsync);

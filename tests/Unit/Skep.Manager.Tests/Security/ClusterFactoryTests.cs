@@ -32,7 +32,7 @@ public class ClusterFactoryTests
     }
 
     [Fact]
-    public void What_the_user_said_stays()
+    public void Explicit_settings_are_not_replaced_by_defaults()
     {
         var cluster = ClusterFactory.Create(new ClusterSettings
         {

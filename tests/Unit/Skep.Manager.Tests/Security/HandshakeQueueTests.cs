@@ -62,7 +62,7 @@ public sealed class HandshakeQueueTests
     }
 
     [Fact]
-    public async Task Who_has_gone_waits_no_more_and_takes_no_place()
+    public async Task A_cancelled_handshake_leaves_the_queue_and_takes_no_place()
     {
         var first = await EnterAsync(Here);
         await EnterAsync(Here);

@@ -91,7 +91,7 @@ public sealed class ManagerKeysTests : IDisposable
     }
 
     [Fact]
-    public void What_cannot_be_stored_has_not_happened()
+    public void A_relock_that_cannot_be_stored_keeps_the_old_keys()
     {
         var keys = Create(First);
         var before = keys.DataKeys;

@@ -72,7 +72,7 @@ public sealed class StateSnapshotTests
     }
 
     [Fact]
-    public void What_one_task_has_the_next_one_does_not_get()
+    public void Fields_of_one_task_do_not_leak_into_the_next()
     {
         var state = new ClusterState();
         state.Apply(Batches.Of(DateTimeOffset.UnixEpoch, Batches.Service("web", "box:1"), Batches.Tasks("web", 1, 2, 3, 4, 5)));

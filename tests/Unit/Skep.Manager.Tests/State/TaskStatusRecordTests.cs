@@ -36,7 +36,7 @@ public sealed class TaskStatusRecordTests
     }
 
     [Fact]
-    public void What_a_caller_changes_is_its_own()
+    public void Changing_a_returned_status_does_not_change_the_record()
     {
         foreach (var status in new[] { Running(), new Wire.TaskStatus { PortStatus = new Wire.PortStatus { Ports = { new Wire.PortConfig { TargetPort = 80 } } } } })
         {

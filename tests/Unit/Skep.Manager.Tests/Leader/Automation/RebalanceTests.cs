@@ -85,7 +85,7 @@ public sealed class RebalanceTests
     }
 
     [Fact]
-    public void What_tasks_use_counts()
+    public void Measured_usage_decides_which_tasks_move()
     {
         var services = Enumerable.Range(0, 6).Select(number => Start($"s{number}", 1)).ToList();
         AddNode("b");

@@ -19,7 +19,7 @@ public sealed class AdmissionTests
     [InlineData(Reach.HostNetwork, """{"task":{"networks":[{"target":"HOST"}]}}""")]
     [InlineData(Reach.HostNetwork, """{"task":{"logDriver":{"name":"syslog"}}}""")]
     [InlineData(Reach.HostNetwork, """{"endpoint":{"ports":[{"publishedPort":2377,"targetPort":80}]}}""")]
-    public void What_reaches_beyond_needs_to_be_allowed(string kind, string more)
+    public void Access_outside_the_namespace_must_be_allowed(string kind, string more)
     {
         var host = _cluster.State.Networks.Values.Single(network => network.Spec.Annotations.Name == "host").Id;
         var spec = Specs.Replicated("web@a", 1, spec => spec.MergeFrom(ServiceSpec.Parser.ParseJson(more.Replace("HOST", host, StringComparison.Ordinal))));

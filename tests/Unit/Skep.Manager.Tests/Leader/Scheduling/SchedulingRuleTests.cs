@@ -117,7 +117,7 @@ public sealed class SchedulingRuleTests
     }
 
     [Fact]
-    public void What_every_node_has_is_enough()
+    public void A_node_that_meets_every_requirement_gets_the_task()
     {
         AddLargeNode("a");
         _cluster.AddService("web", s =>
