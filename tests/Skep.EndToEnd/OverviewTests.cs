@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Skep.EndToEnd.Lab;
 using Xunit;
 
@@ -8,6 +9,9 @@ namespace Skep.EndToEnd;
 [Trait("Category", "slow")]
 public sealed class OverviewTests(Cluster cluster) : ClusterTest(cluster)
 {
+    private const string CursorHome = "\e[H";
+    private const string LeaveAlternateScreen = "\e[?1049l";
+
     private string Socket => Cluster.Peer.Socket(Cluster.Hosts);
 
     [Fact]
@@ -15,17 +19,23 @@ public sealed class OverviewTests(Cluster cluster) : ClusterTest(cluster)
     {
         await SkepTool.Run("-H", Socket, "name", "staging");
         await Cluster.Docker($"{Create} --name stuck --constraint node.labels.disk==none box:1 sleep 1d");
+        await Eventually.SeeAsync("the stuck service", 60, () => SkepTool.Try("-H", Socket, "status"),
+            status => status.Out.Contains("stuck"));
         var screen = Path.Combine(Cluster.Hosts.Folder, "top.screen");
 
-        // script(1) provides the terminal, and records what is drawn on it.
+        // script(1) provides the terminal, and records what is drawn on it. The first frame with data counts the nodes.
         var session = $$"""
-            { until grep -qs stuck {{screen}} && grep -q staging {{screen}}; do sleep 0.2; done; printf q; } |
+            { until grep -qs 'nodes [0-9]' {{screen}}; do sleep 0.2; done; printf q; } |
                 TERM=xterm script -qefc 'stty cols 140 rows 40; {{SkepTool.Program}} -H {{Socket}} top' {{screen}}
             """;
         var top = (await Command.Run("sh", ["-c", session], TimeSpan.FromMinutes(2))).OrFail();
 
-        Assert.Contains("staging", top.Out);
-        Assert.Contains("stuck", top.Out);
+        var lastFrame = top.Out.Split(CursorHome)[^1];
+        var lines = Regex.Replace(lastFrame, @"\e\[[0-9;?]*[A-Za-z]", "").Split('\n');
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', lines));
+        Assert.Matches("^ staging .* services 0/1 +tasks 0/1", lines[0]);
+        Assert.Contains(lines, line => line.Contains("stuck"));
+        Assert.Contains(LeaveAlternateScreen, lastFrame);
         await SkepTool.Run("-H", Socket, "name", "");
     }
 

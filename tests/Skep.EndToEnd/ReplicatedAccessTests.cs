@@ -14,19 +14,23 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _machines?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     [Fact]
-    public async Task A_revocation_holds_on_a_manager_that_was_off_and_any_admin_sees_the_same()
+    public async Task A_grant_by_either_admin_restarts_nothing_and_applies_no_other_change()
     {
-        await UpAsync(SkepTool.Program, "");
-        await SkepAsync("access grant alice --role admin --pem alice");
-        Assert.Contains("is an admin", (await SkepAsync("access grant fred --pem fred")).Err);
+        await UpWithAdminsAsync();
         var daemons = await DaemonsAsync();
         await File.AppendAllTextAsync(_machines.File, "    availability: drain\n");
 
-        // A second admin, with nothing but her certificate.
-        Assert.Contains("gina is viewer", (await AsAsync("alice", "m2", SkepTool.Program, "access grant gina --role viewer --pem ../gina")).OrFail().Out);
-        Assert.Contains("gina is log-viewer", (await SkepAsync("access grant gina --role log-viewer --pem gina")).Out);
+        await GrantGinaAsync();
+
         Assert.Equal(daemons, await DaemonsAsync());
         Assert.DoesNotContain("Drain", (await _machines.Docker("node ls")).Out);
+    }
+
+    [Fact]
+    public async Task A_revocation_and_its_history_reach_a_manager_that_was_off()
+    {
+        await UpWithAdminsAsync();
+        await GrantGinaAsync();
 
         (await _machines.Lab("kill", "m3")).OrFail();
         await Eventually.SeeAsync("the revocation", 30, () => AsAsync("alice", "m2", SkepTool.Program, "access revoke fred"), done => done.ExitCode == 0);
@@ -34,6 +38,7 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
             history => history.ExitCode == 0 && history.Err.Contains("requests to m3 may be missing"));
         (await _machines.Lab("start", "m3")).OrFail();
         await Eventually.SeeAsync("the third manager", 60, () => AsAsync("alice", "m3", Cluster.DockerCli, "ps"), list => list.ExitCode == 0);
+
         foreach (var manager in s_managers)
         {
             Assert.Contains("was revoked", (await AsAsync("fred", manager, Cluster.DockerCli, "service ls")).Err);
@@ -41,20 +46,40 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
             var history = (await AsAsync("gina", manager, SkepTool.Program, "history --kind user")).OrFail().Lines;
             Assert.Equal(["alice", "fred", "gina", "gina", "fred"], history.Select(line => line.Split(" user ")[1].Split(':')[0]));
         }
+        Assert.Equal(["alice", "gina"], await UsersAsync("m3"));
+    }
 
+    [Fact]
+    public async Task Apply_neither_undoes_a_second_admins_changes_nor_locks_users_out()
+    {
+        await UpWithAdminsAsync();
+        await GrantGinaAsync();
+        (await AsAsync("alice", "m2", SkepTool.Program, "access revoke fred")).OrFail();
         // She renews herself, and a new machine of the owner has no folder to miss.
         (await AsAsync("alice", "m1", SkepTool.Program, "access grant alice --pem .")).OrFail();
-        Assert.Equal(["alice", "gina"], (await AsAsync("alice", "m3", SkepTool.Program, "access ls")).OrFail().Lines.Select(line => line.Split(' ')[0]));
+        Assert.Equal(["alice", "gina"], await UsersAsync("m3"));
+
+        await File.AppendAllTextAsync(_machines.File, "    availability: drain\n");
         await SkepAsync("apply --yes");
-        await File.WriteAllLinesAsync($"{_machines.Home}/old.yaml", File.ReadLines(_machines.File).Where(line => !line.StartsWith("tls", StringComparison.Ordinal)));
+        var withoutTls = File.ReadLines(_machines.File).Where(line => !line.StartsWith("tls", StringComparison.Ordinal));
+        await File.WriteAllLinesAsync($"{_machines.Home}/old.yaml", withoutTls);
         Assert.Contains("would lock its users out", (await _machines.Skep("apply --yes -f old.yaml")).Err);
+
+        Assert.Equal(["alice", "gina"], await UsersAsync("m1"));
         Assert.Contains("was revoked", (await AsAsync("fred", "m1", Cluster.DockerCli, "service ls")).Err);
+    }
+
+    [Fact]
+    public async Task Without_a_quorum_an_admin_reads_the_history_but_cannot_use_the_engine_or_revoke()
+    {
+        await UpWithAdminsAsync();
 
         await Task.WhenAll(s_managers.Skip(1).Select(manager => _machines.Lab("kill", manager)));
+
         await Eventually.SeeAsync("the refusal", 60, () => AsAsync("alice", "m1", Cluster.DockerCli, "ps"),
             list => list.Err.Contains("cannot verify credentials"));
         Assert.Contains("may be missing", (await AsAsync("alice", "m1", SkepTool.Program, "history")).OrFail().Err);
-        var refused = await AsAsync("alice", "m1", SkepTool.Program, "access revoke gina");
+        var refused = await AsAsync("alice", "m1", SkepTool.Program, "access revoke fred");
         Assert.Equal(1, refused.ExitCode);
         Assert.Matches("quorum|leader", refused.Err);
     }
@@ -108,6 +133,24 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
         _machines = await Machines.Up(3, hasEngines: true);
         (await _machines.Operator(skep, $"up --accept-new-hosts {options} root@{_machines.Address("m[1:3]")}", 400)).OrFail();
     }
+
+    private async Task UpWithAdminsAsync()
+    {
+        await UpAsync(SkepTool.Program, "");
+        await SkepAsync("access grant alice --role admin --pem alice");
+        Assert.Contains("is an admin", (await SkepAsync("access grant fred --pem fred")).Err);
+    }
+
+    /// <summary>Alice grants a role with nothing but her certificate, and the cluster's owner changes it.</summary>
+    private async Task GrantGinaAsync()
+    {
+        var granted = await AsAsync("alice", "m2", SkepTool.Program, "access grant gina --role viewer --pem ../gina");
+        Assert.Contains("gina is viewer", granted.OrFail().Out);
+        Assert.Contains("gina is log-viewer", (await SkepAsync("access grant gina --role log-viewer --pem gina")).Out);
+    }
+
+    private async Task<IEnumerable<string>> UsersAsync(string manager) =>
+        (await AsAsync("alice", manager, SkepTool.Program, "access ls")).OrFail().Lines.Select(line => line.Split(' ')[0]);
 
     private async Task<CommandResult> SkepAsync(string line) => (await _machines.Skep(line, 400)).OrFail();
 

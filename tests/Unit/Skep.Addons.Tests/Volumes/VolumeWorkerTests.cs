@@ -113,13 +113,20 @@ public sealed class VolumeWorkerTests : IDisposable
         using (var interrupted = new VolumeWorker(folders with { MaxUseWithStaging = 0 }, new(), () => throw new NotSupportedException()))
         {
             interrupted.Do(new Stage(IsLast: false));
+            Assert.Throws<IOException>(TryLock);
             staging = Task.Run(() => next.Do(new Stage(IsLast: true)), TestContext.Current.CancellationToken);
-            // Without the lock, it would be done by then, and lose its copy.
+            // If it copied before it took the lock, it would lose its copy.
             await Task.WhenAny(staging, Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken));
             interrupted.Abort();
+            Assert.Throws<IOException>(TryLock);
+            Assert.False(staging.IsCompleted);
         }
         await staging;
+        Assert.Throws<IOException>(TryLock);
         Assert.Equal("", Rsync.Differences(Data, Staging));
+
+        // A shared lock fails only beside an exclusive one. This shows who holds it, however slow the machine is.
+        void TryLock() => File.Open($"{folders.Cache}/.{Volume}.lock", FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Skep.UnitTests.Leader.Namespaces;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.Leader.Affinity;
@@ -34,7 +35,7 @@ public sealed class DataSiteTests : AffinityFixture
     [InlineData("spread", Everywhere)]
     [InlineData("data=false", Everywhere)]
     [InlineData("avoid=db:site", "a1 a1 a2 a2")]
-    public void What_is_explicit_wins(string wish, string nodes)
+    public void Explicit_placement_overrides_the_site_of_the_data(string wish, string nodes)
     {
         StartDatabase();
         var spread = new Wire.PlacementPreference { Spread = new() { SpreadDescriptor = "node.labels.site" } };
@@ -110,7 +111,12 @@ public sealed class DataSiteTests : AffinityFixture
         var web = Start("web", 4, Stack, Attached);
         Assert.Equal(Everywhere, Cluster.NodesOf(web));
         StartDatabase();
+        Assert.DoesNotContain(Why(web), problem => problem.Cause == Cause.Affinity);
         Assert.DoesNotContain(Why(web), trouble => trouble.Text.Contains("site", StringComparison.Ordinal));
+
+        // A second site is all that the preference lacked.
+        Cluster.UpdateNode("a1", node => node.Spec.Annotations.Labels["site"] = "a");
+        Assert.Contains(Why(web), problem => problem.Cause == Cause.Affinity);
     }
 
     private void StartDatabase() => Start("db", 1, "", HasData, Attached, On("b1"));
