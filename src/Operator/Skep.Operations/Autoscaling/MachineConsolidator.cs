@@ -1,7 +1,6 @@
 using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts;
-using Skep.Leader.Rebalancing;
 using Skep.Operations.Clusters;
 
 namespace Skep.Operations.Autoscaling;
