@@ -21,7 +21,7 @@ public sealed class ClusterExchange(
     /// <summary>The node's availability before the exchange. skepd knows this label (NodeRoles).</summary>
     private const string ExchangeLabel = "skep.exchange";
 
-    private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
+    private IReadOnlyDictionary<SshTarget, HostFacts> _facts = new Dictionary<SshTarget, HostFacts>();
 
     /// <summary>What starts or ends; known once the plan was read.</summary>
     public IReadOnlyList<Types.ExchangedAutomation> Automation { get; private set; } = [];
@@ -86,7 +86,7 @@ public sealed class ClusterExchange(
     {
         foreach (var host in hosts)
         {
-            var printed = await ssh.RunAsync(host, SocketHolders.TakenAtScript, cancellation: cancellation);
+            var printed = await ssh.RunAsync(host, HostScript.SocketTakenAt, cancellation: cancellation);
             long? takenAt = long.TryParse(printed, CultureInfo.InvariantCulture, out var seconds) ? seconds : null;
             if (isAdoption && isTrial && _facts[host].SkepVersion is null)
                 takenAt = long.MaxValue;
@@ -142,8 +142,7 @@ public sealed class ClusterExchange(
     private async Task LookAsync(CancellationToken cancellation)
     {
         var failures = new ConcurrentDictionary<SshTarget, string>();
-        await HostLoop.AskAsync(TimeProvider.System, hosts, host => host, async (host, stop) => _facts[host] = HostFacts.Parse(
-            await ssh.RunAsync(host, HostFacts.Script, cancellation: stop)), (host, reason) => failures[host] = reason, cancellation);
+        _facts = await HostFacts.ReadAllAsync(ssh, TimeProvider.System, hosts, (host, reason) => failures[host] = reason, cancellation);
         if (!failures.IsEmpty)
             throw new CommandException(
                 "cannot inspect all hosts, so nothing was changed: "
@@ -180,7 +179,7 @@ public sealed class ClusterExchange(
         if (isTrial)
             return;
         await using var package = packages.For(_facts[host]);
-        await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
+        await ssh.RunAsync(host, HostScript.InstallSkepd, input: package, cancellation: cancellation);
     }
 
     private bool CanExchange(Types.ExchangeReport plan, bool isAdoption, bool isTrial)

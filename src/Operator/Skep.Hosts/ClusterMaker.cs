@@ -384,7 +384,7 @@ public sealed class ClusterMaker(
 
     /// <summary>Lets a host leave its swarm, unless it is another node by now.</summary>
     public static Task LeaveAsync(ISsh ssh, SshTarget host, string nodeId, CancellationToken cancellation) =>
-        ssh.RunAsync(host, HostScripts.Leave, [nodeId], cancellation: cancellation);
+        ssh.RunAsync(host, HostScript.Leave, [nodeId], cancellation: cancellation);
 
     /// <summary>Lets docker contexts of the form ssh://USER@HOST reach the managers through each of them.</summary>
     /// <param name="nodes">The cluster's nodes.</param>
@@ -397,7 +397,7 @@ public sealed class ClusterMaker(
         List<SshTarget> managers = [first, .. spec.Managers.Select(host => host.Target).Where(host => host != first && seen.NodeOf(host)?.Role == HostRole.Manager)];
         // Those that do not answer now are told at the next run.
         await HostLoop.AskAsync(clock, managers.Where(_facts.ContainsKey), host => host, (host, stop) =>
-            ssh.RunAsync(host, HostScripts.ShowManagers, [spec.ManagerSocket], cancellation: stop), (_, _) => { }, cancellation);
+            ssh.RunAsync(host, HostScript.ShowManagers, [spec.ManagerSocket], cancellation: stop), (_, _) => { }, cancellation);
         return managers;
     }
 
@@ -428,7 +428,7 @@ public sealed class ClusterMaker(
     private Task LookOnceAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation) => HostLoop.AskAsync(clock, hosts, host => host, async (host, stop) =>
     {
         var isNew = !_facts.TryGetValue(host, out var former);
-        var facts = HostFacts.Parse(await ssh.RunAsync(host, HostFacts.Script, cancellation: stop));
+        var facts = await HostFacts.ReadAsync(ssh, host, stop);
         _facts[host] = facts;
         lock (_booting)
             _booting.Remove(host);

@@ -90,7 +90,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
         public override string Goal => Edits;
 
-        /// <summary>The input of <see cref="HostFirewallScripts.Edit"/>.</summary>
+        /// <summary>The input of <see cref="HostScript.EditHostFirewall"/>.</summary>
         internal string Edits => string.Concat(
             Missing.SelectMany(Firewall.Missing).Select(rule => $"add {rule}\n").Concat(Outdated.Select(rule => $"remove {rule}\n")));
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Skep.Hosts.Network;
 using Skep.Hosts.Wrapper;
 
@@ -9,50 +10,6 @@ public sealed record HostFacts
     /// <summary>Where the docker command looks. On managers skepd answers there, and the engine's own socket is beside it (packaging/skepd/docker-socket).</summary>
     public const string EngineSocket = "/var/run/docker.sock";
     public const string SkepSocket = "/run/skep.sock";
-
-    /// <summary>Sets $dockerd to the engine's process ID. Privileged containers may run other engines.</summary>
-    internal const string FindEngine = """
-        dockerd=$(for pid in $(pidof dockerd); do [ ! /proc/$pid/root/etc -ef /etc ] || echo $pid; done | head -n 1)
-        """;
-
-    /// <summary>Prints lines of KEY=VALUE. An engine that had to start its part in the swarm again says "error" without an error until it is restarted. Runs with root's rights on any Linux, and changes nothing.</summary>
-    public const string Script = $$$"""
-        swarm() { timeout 10 docker -H "unix://$1" info --format '{{if and (eq (print .Swarm.LocalNodeState) "error") (not .Swarm.Error)}}active{{else}}{{.Swarm.LocalNodeState}}{{end}} {{.Swarm.NodeID}} {{.Swarm.ControlAvailable}} {{if .Swarm.Cluster}}{{.Swarm.Cluster.ID}}{{end}}' 2>/dev/null; }
-        engine=/run/docker-engine.sock; [ -S $engine ] || engine={{{EngineSocket}}}
-        echo "system=$(. /etc/os-release 2>/dev/null; echo "${PRETTY_NAME:-$(uname -s)}")"
-        echo "hostname=$(uname -n)"
-        echo "architecture=$(uname -m)"
-        echo "boot=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
-        command -v apt-get >/dev/null && echo "packages=deb"
-        {{{FindEngine}}}
-        if command -v dockerd >/dev/null; then
-            echo "engine=$(timeout 10 docker -H unix://$engine version --format '{{.Server.Version}}' 2>/dev/null | grep . || echo stopped)"
-            echo "member=$(swarm $engine)"
-            root=$(sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null)
-            certificate=${root:-/var/lib/docker}/swarm/certificates/swarm-node.crt
-            echo "engine-certificate=$(base64 "$certificate" 2>/dev/null | tr -d '\n')"
-            flags=/proc/$dockerd/cmdline
-            [ ! -d /run/systemd/system ] || grep -qs max-size /etc/docker/daemon.json "$flags" ||
-                echo "logs=$(timeout 10 docker -H unix://$engine info --format '{{.LoggingDriver}} {{.ContainersRunning}}' 2>/dev/null)"
-            ! grep -qs -e --log-opt "$flags" || echo log-flags=true
-        fi
-        if command -v skepd >/dev/null; then
-            echo "skepd=$(skepd --version | cut -d' ' -f3)"
-            # Beside a stock manager, skepd passes on to it.
-            timeout 10 docker -H unix://{{{SkepSocket}}} version --format '{{range .Server.Components}}{{.Details}}{{end}}' 2>/dev/null | grep -q SwarmManager:engine || echo "manager=$(swarm {{{SkepSocket}}})"
-            echo "settings=$(sha256sum /etc/skep/skepd.json 2>/dev/null | cut -d' ' -f1)"
-            ! grep -qs /etc/skep/tls/people.pem /etc/skep/skepd.json || echo "manager-serves=true"
-            echo "manager-tls=$(cat /etc/skep/tls/mark 2>/dev/null)"
-        fi
-        echo "system-images=$(ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | tr '\n' ' ' | grep . || echo none)"
-        echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
-        echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-|{{{Mesh.Device}}}$)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
-        echo "routes=$(ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | tr '\n' ' ')"
-        PATH=$PATH:/usr/sbin:/sbin command -v iptables >/dev/null || echo "iptables=none"
-        echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
-        {{{WrapperScripts.Facts}}}
-        {{{HostNetwork.Script}}}
-        """;
 
     /// <summary>The distribution, in its own words.</summary>
     public string System { get; init; } = "";
@@ -130,40 +87,46 @@ public sealed record HostFacts
     /// <summary>Null if the host has no runtime wrapper.</summary>
     public WrapperFacts? Wrapper { get; init; }
 
-    /// <summary>Reads what <see cref="Script"/> printed.</summary>
-    public static HostFacts Parse(string output)
+    internal static async Task<HostFacts> ReadAsync(ISsh ssh, SshTarget host, CancellationToken cancellation) =>
+        Parse(await ssh.InspectAsync(host, HostScript.InspectFacts, cancellation));
+
+    /// <param name="failed">Gets a host that did not answer, and why.</param>
+    internal static async Task<IReadOnlyDictionary<SshTarget, HostFacts>> ReadAllAsync(
+        ISsh ssh, TimeProvider clock, IEnumerable<SshTarget> hosts, Action<SshTarget, string>? failed, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(output);
-        var values = output.Split('\n').Select(line => line.Split('=', 2)).Where(parts => parts.Length == 2 && parts[1].Trim().Length > 0).DistinctBy(parts => parts[0]).ToDictionary(parts => parts[0], parts => parts[1].Trim());
-        string? Value(string key) => values.GetValueOrDefault(key);
-        return new HostFacts
-        {
-            System = Value("system") ?? "",
-            Hostname = Value("hostname") ?? "",
-            Architecture = Value("architecture") ?? "",
-            BootId = Value("boot") ?? "",
-            HasDebianPackages = Value("packages") == "deb",
-            EngineVersion = Value("engine"),
-            SkepVersion = Value("skepd"),
-            Engine = SwarmPart.Parse(Value("member")),
-            Certificate = Value("engine-certificate") is { } certificate ? NodeCertificate.Parse(certificate) : null,
-            Skepd = SwarmPart.Parse(Value("manager")),
-            SettingsHash = Value("settings") ?? "",
-            SkepdTls = Value("manager-tls"),
-            SkepdServesTls = Value("manager-serves") is not null,
-            Network = HostNetwork.Parse(Value),
-            Wrapper = WrapperFacts.Parse(Value),
-            EngineTls = Value("engine-tls"),
-            SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
-            Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
-            Routes = Value("routes")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
-            HasUnboundedLogs = Value("logs")?.Split(' ') is ["json-file", _],
-            HasLogFlags = Value("log-flags") is not null,
-            HasContainers = Value("logs")?.Split(' ') is [_, not "0"],
-            LacksIptables = Value("iptables") == "none",
-            NeighbourLimit = int.TryParse(Value("neighbours"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null,
-        };
+        var facts = new ConcurrentDictionary<SshTarget, HostFacts>();
+        async Task AskAsync(SshTarget host, CancellationToken stop) => facts[host] = await ReadAsync(ssh, host, stop);
+        await HostLoop.AskAsync(clock, hosts, host => host, AskAsync, (host, reason) => failed?.Invoke(host, reason), cancellation);
+        return facts;
     }
+
+    internal static HostFacts Parse(HostOutput output) => new()
+    {
+        System = output["system"] ?? "",
+        Hostname = output["hostname"] ?? "",
+        Architecture = output["architecture"] ?? "",
+        BootId = output["boot"] ?? "",
+        HasDebianPackages = output["packages"] == "deb",
+        EngineVersion = output["engine"],
+        SkepVersion = output["skepd"],
+        Engine = SwarmPart.Parse(output["member"]),
+        Certificate = output["engine-certificate"] is { } certificate ? NodeCertificate.Parse(certificate) : null,
+        Skepd = SwarmPart.Parse(output["manager"]),
+        SettingsHash = output["settings"] ?? "",
+        SkepdTls = output["manager-tls"],
+        SkepdServesTls = output.Has("manager-serves"),
+        Network = HostNetwork.Parse(output),
+        Wrapper = WrapperFacts.Parse(output),
+        EngineTls = output["engine-tls"],
+        SystemImages = output["system-images"]?.Split(' ').Where(tag => tag != "none").ToList(),
+        Addresses = output.Items("addresses"),
+        Routes = output.Items("routes"),
+        HasUnboundedLogs = output.Items("logs") is ["json-file", _],
+        HasLogFlags = output.Has("log-flags"),
+        HasContainers = output.Items("logs") is [_, not "0"],
+        LacksIptables = output["iptables"] == "none",
+        NeighbourLimit = HostOutput.Count(output["neighbours"]),
+    };
 }
 
 /// <summary>What an engine or skepd says of its swarm.</summary>

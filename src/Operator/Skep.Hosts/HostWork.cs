@@ -50,17 +50,19 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private Task MakeAsync(HostChange change, HostFacts? facts, ManagerLink? managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation) => change switch
     {
         HostChange.Stuck stuck => throw new CommandException(stuck.Reason),
-        HostChange.InstallEngine install => RunAsync(change, HostScripts.InstallEngine, EngineArguments(install.Version), cancellation),
-        HostChange.StartEngine => RunAsync(change, HostScripts.StartEngine, [], cancellation),
+        HostChange.InstallEngine install => RunAsync(change, HostScript.InstallEngine, EngineArguments(install.Version), cancellation),
+        HostChange.StartEngine => RunAsync(change, HostScript.StartEngine, [], cancellation),
         HostChange.RotateLogs => RotateLogsAsync(change, cancellation),
-        HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScripts.RaiseNeighbourLimit, [raise.Limit.ToString(CultureInfo.InvariantCulture)], cancellation),
-        HostChange.OpenPorts ports => SendAsync(change, HostFirewallScripts.Edit, [ports.Firewall.Name], ports.Edits, cancellation),
-        HostChange.InstallMeshWatchdog => RunAsync(change, MeshScripts.InstallWatchdog, [], cancellation),
-        HostChange.InstallWireGuard => RunAsync(change, MeshScripts.Install, [], cancellation),
-        HostChange.SetPeers { Mesh: var mesh } peers => SendAsync(change, MeshScripts.SetPeers,
+        HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScript.RaiseNeighbourLimit, [$"{raise.Limit}"], cancellation),
+        HostChange.OpenPorts ports =>
+            ssh.SendAsync(change.Host.Target, HostScript.EditHostFirewall, [ports.Firewall.Name], ports.Edits, cancellation),
+        HostChange.InstallMeshWatchdog => RunAsync(change, HostScript.InstallMeshWatchdog, [], cancellation),
+        HostChange.InstallWireGuard => RunAsync(change, HostScript.InstallMesh, [], cancellation),
+        HostChange.SetPeers { Mesh: var mesh } peers => ssh.SendAsync(change.Host.Target, HostScript.SetPeers,
             [$"{peers.Address}", $"{mesh.Subnet.PrefixLength}", $"{mesh.Mtu}", $"{Mesh.Port}", mesh.Mark], mesh.Text, cancellation),
-        HostChange.SetFirewall { Rules: { } rules } => SendAsync(change, FirewallScripts.Load, [rules.Mark], rules.Text, cancellation),
-        HostChange.SetFirewall => RunAsync(change, FirewallScripts.Remove, [], cancellation),
+        HostChange.SetFirewall { Rules: { } rules } =>
+            ssh.SendAsync(change.Host.Target, HostScript.LoadFirewall, [rules.Mark], rules.Text, cancellation),
+        HostChange.SetFirewall => RunAsync(change, HostScript.RemoveFirewall, [], cancellation),
         HostChange.InstallSkepd => InstallSkepdAsync(change.Host.Target, facts!, cancellation),
         HostChange.InstallSystemImage install => InstallSystemImageAsync(install, cancellation),
         HostChange.InstallWrapper install =>
@@ -77,7 +79,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.ChangeRole demotion => ChangeRoleAsync(demotion, managers!, cancellation),
         HostChange.UpgradeSkepd upgrade => UpgradeSkepdAsync(upgrade, facts!, managers!, cancellation),
         HostChange.UpgradeEngine upgrade => RestartEngineAsync(upgrade.Node, managers!,
-            () => RunAsync(change, HostScripts.InstallEngine, EngineArguments(upgrade.To), cancellation), cancellation),
+            () => RunAsync(change, HostScript.InstallEngine, EngineArguments(upgrade.To), cancellation), cancellation),
         HostChange.Remove removal => RemoveAsync(removal, managers!, cancellation),
         _ => throw new InvalidOperationException($"Nobody does {change}."),
     };
@@ -93,20 +95,15 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     public static string AdvertisedBy(ClusterSpec spec, HostSpec host, HostFacts facts) =>
         spec.Mesh is not null && facts.Network.Address is { } inMesh ? inMesh.ToString() : AddressOf(host, facts);
 
-    private async Task SendAsync(HostChange change, string script, string[] arguments, string text, CancellationToken cancellation)
-    {
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes(text));
-        await ssh.RunAsync(change.Host.Target, script, arguments, input, cancellation);
-    }
-
-    private Task<string> RunAsync(HostChange change, string script, IReadOnlyList<string> arguments, CancellationToken cancellation) => ssh.RunAsync(change.Host.Target, script, arguments, cancellation: cancellation);
+    private Task<string> RunAsync(HostChange change, HostScript script, IReadOnlyList<string> arguments, CancellationToken cancellation) =>
+        ssh.RunAsync(change.Host.Target, script, arguments, cancellation: cancellation);
 
     private async Task InstallSkepdAsync(SshTarget host, HostFacts facts, CancellationToken cancellation)
     {
         await using var package = (packages ?? throw new CommandException(
             "no skepd packages were found on this machine. Pass --packages with an unpacked release archive or the "
             + "folder that ./package made")).For(facts);
-        await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
+        await ssh.RunAsync(host, HostScript.InstallSkepd, input: package, cancellation: cancellation);
     }
 
     private async Task InstallSystemImageAsync(HostChange.InstallSystemImage install, CancellationToken cancellation)
@@ -118,15 +115,16 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private async Task CertifySkepdAsync(HostSpec host, CaFile file, HostFacts facts, CancellationToken cancellation)
     {
         await using var files = spec.Access!.FilesFor(NamesOf(host, facts), file, facts.SkepdTls);
-        await ssh.RunAsync(host.Target, HostScripts.CertifySkepd, input: files, cancellation: cancellation);
+        await ssh.RunAsync(host.Target, HostScript.CertifySkepd, input: files, cancellation: cancellation);
     }
 
     private async Task ChangeEngineTlsAsync(HostChange.ChangeEngineTls change, HostFacts facts, ManagerLink? managers, CancellationToken cancellation)
     {
         var host = change.Host.Target;
-        var settings = EngineSettings(await ssh.RunAsync(host, EngineFile.Read, cancellation: cancellation), change.IsServed);
+        var settings = EngineSettings(await EngineFile.ReadAsync(ssh, host, cancellation), change.IsServed);
         await using var files = change.IsServed ? spec.Access!.FilesFor(NamesOf(change.Host, facts), CaFile.Admins, facts.EngineTls, ("daemon.json", settings)) : new MemoryStream(Encoding.UTF8.GetBytes(settings));
-        Task RestartAsync() => ssh.RunAsync(host, change.IsServed ? HostScripts.ServeEngine : HostScripts.HideEngine, input: files, cancellation: cancellation);
+        var script = change.IsServed ? HostScript.ServeEngine : HostScript.HideEngine;
+        Task RestartAsync() => ssh.RunAsync(host, script, input: files, cancellation: cancellation);
         await (change.Node is null ? RestartAsync() : RestartEngineAsync(change.Node, managers!, RestartAsync, cancellation));
     }
 
@@ -144,8 +142,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
 
     private async Task RotateLogsAsync(HostChange change, CancellationToken cancellation)
     {
-        var present = await RunAsync(change, EngineFile.Read, [], cancellation);
-        await SendAsync(change, EngineLogs.Script, [], EngineFile.Edit(present, EngineLogs.AddTo), cancellation);
+        var settings = EngineFile.Edit(await EngineFile.ReadAsync(ssh, change.Host.Target, cancellation), EngineFile.RotateLogs);
+        await ssh.SendAsync(change.Host.Target, HostScript.RotateLogs, [], settings, cancellation);
     }
 
     private static IEnumerable<string> NamesOf(HostSpec host, HostFacts facts) =>
@@ -155,10 +153,10 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     /// <exception cref="CommandException">Its skepd does not take them.</exception>
     public Task CheckSettingsAsync(HostSpec host, HostFacts facts, CancellationToken cancellation) => SendSettingsAsync(host, facts, ["check"], cancellation);
 
-    private async Task SendSettingsAsync(HostSpec host, HostFacts facts, string[] arguments, CancellationToken cancellation)
+    private Task<string> SendSettingsAsync(HostSpec host, HostFacts facts, string[] arguments, CancellationToken cancellation)
     {
-        using var settings = new MemoryStream(Encoding.UTF8.GetBytes(ClusterPlan.SettingsText(ClusterPlan.SettingsFor(spec, facts)!)));
-        await ssh.RunAsync(host.Target, HostScripts.Configure, arguments, settings, cancellation);
+        var settings = ClusterPlan.SettingsText(ClusterPlan.SettingsFor(spec, facts)!);
+        return ssh.SendAsync(host.Target, HostScript.ConfigureSkepd, arguments, settings, cancellation);
     }
 
     private async Task ConfigureAsync(HostChange change, HostFacts facts, ManagerLink? managers, CancellationToken cancellation)
@@ -192,7 +190,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         // The token goes through the API, since whoever lists a host's processes sees their arguments.
         using var api = ssh.Connect(host.Target, socket);
         if (spec.Mesh is not null && managerAddresses.Count > 0)
-            await ssh.RunAsync(host.Target, MeshScripts.Reach, [$"{Mesh.Port}", .. managerAddresses], cancellation: cancellation);
+            await ssh.RunAsync(host.Target, HostScript.ReachManagers, [$"{Mesh.Port}", .. managerAddresses], cancellation: cancellation);
         await api.Swarm.JoinAsync(new Types.JoinRequest
         {
             ListenAddr = $"0.0.0.0:{ClusterPort}",
@@ -207,7 +205,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
 
     private async Task RejoinEngineAsync(HostChange change, HostFacts facts, ManagerLink managers, CancellationToken cancellation)
     {
-        await RunAsync(change, "systemctl restart skepd", [], cancellation);
+        await ssh.RunAsync(change.Host.Target, "systemctl restart skepd", cancellation: cancellation);
         await HostLoop.UntilAsync(clock, "timed out waiting for the engine to join. See: journalctl -u skepd", async () =>
             (await managers.NodesAsync(cancellation)).Any(node =>
                 node is { IsReady: true, Reachability: "reachable" } && node.Hostname == facts.Hostname && node.Id != facts.Skepd.NodeId),
@@ -273,7 +271,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     /// <summary>Lets a host fetch the packages for its upgrade, which disturbs nobody.</summary>
     /// <exception cref="CommandException">It cannot have that version.</exception>
     public Task PrepareAsync(HostChange.UpgradeEngine upgrade, bool isDryRun, CancellationToken cancellation) =>
-        RunAsync(upgrade, HostScripts.InstallEngine, EngineArguments(upgrade.To, isDryRun ? "check" : "download"), cancellation);
+        RunAsync(upgrade, HostScript.InstallEngine, EngineArguments(upgrade.To, isDryRun ? "check" : "download"), cancellation);
 
     private string[] EngineArguments(string? version, string step = "") => [version ?? "", step, spec.EngineRepository ?? ""];
 
@@ -302,7 +300,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             {
                 // The host's next cluster may not guard grants. By now another machine may have the address.
                 if (HostLabel.Wrapper.IsIn(node.Labels)
-                    && HostFacts.Parse(await RunAsync(removal, HostFacts.Script, [], cancellation)).Engine.NodeId == node.Id)
+                    && (await HostFacts.ReadAsync(ssh, removal.Host.Target, cancellation)).Engine.NodeId == node.Id)
                     await new WrapperSetup(ssh, removal.Host.Target, cancellation).RemoveAsync();
                 // Even if the managers think that it is down: after a change of leader they think so for a moment of nodes that are well.
                 await ClusterMaker.LeaveAsync(ssh, removal.Host.Target, node.Id, cancellation);

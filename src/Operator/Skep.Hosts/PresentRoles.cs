@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace Skep.Hosts;
 
 /// <summary>The roles for a new cluster.yaml, where its hosts may form a cluster already.</summary>
@@ -10,25 +8,12 @@ public static class PresentRoles
     public static async Task<List<HostSpec>> KeepAsync(List<HostSpec> hosts, ISsh ssh, TimeProvider clock,
         CancellationToken cancellation)
     {
-        var facts = await AskAsync(hosts.Where(host => host.Role == HostRole.Manager), ssh, clock, cancellation);
+        var targets = hosts.ToLookup(host => host.Role, host => host.Target);
+        var managers = await HostFacts.ReadAllAsync(ssh, clock, targets[HostRole.Manager], failed: null, cancellation);
         // The thousands of workers of a new cluster need not be asked twice.
-        var workers = facts.Values.Any(host => host.Engine.IsActive) ? hosts.Where(host => host.Role == HostRole.Worker) : [];
-        return Keep(hosts, facts.Concat(await AskAsync(workers, ssh, clock, cancellation)).ToDictionary());
-    }
-
-    /// <returns>The facts of those that answer.</returns>
-    internal static async Task<IReadOnlyDictionary<SshTarget,
-        HostFacts>> AskAsync(IEnumerable<HostSpec> hosts, ISsh ssh, TimeProvider clock, CancellationToken cancellation)
-    {
-        var facts = new ConcurrentDictionary<SshTarget, HostFacts>();
-        await HostLoop.AskAsync(
-            clock,
-            hosts,
-            host => host.Target,
-            async (host, stop) => facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),
-            (_, _) => { },
-            cancellation);
-        return facts;
+        var asked = managers.Values.Any(host => host.Engine.IsActive) ? targets[HostRole.Worker] : [];
+        var workers = await HostFacts.ReadAllAsync(ssh, clock, asked, failed: null, cancellation);
+        return Keep(hosts, managers.Concat(workers).ToDictionary());
     }
 
     /// <summary>Members keep their roles. New hosts become managers only while the cluster has no workers and too few managers.</summary>

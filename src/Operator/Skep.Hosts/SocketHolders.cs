@@ -6,10 +6,6 @@ namespace Skep.Hosts;
 /// </summary>
 public static class SocketHolders
 {
-    /// <summary>Prints when skepd's socket was created, if it has Docker's default path.</summary>
-    internal const string TakenAtScript =
-        $"[ ! {HostFacts.EngineSocket} -ef {HostFacts.SkepSocket} ] || stat -L -c %Y {HostFacts.SkepSocket}";
-
     /// <summary>The same for this host, in seconds since 1970; null if the engine has kept the path.</summary>
     public static long? TakenAtHere() => File.Exists("/run/docker-engine.sock") && File.Exists(HostFacts.SkepSocket)
         ? new DateTimeOffset(File.GetLastWriteTimeUtc(HostFacts.SkepSocket)).ToUnixTimeSeconds()

@@ -59,29 +59,29 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
 
     private async Task RunAsync(string script, string[] arguments)
     {
-        switch (script)
+        switch (HostScripts.Identify(script))
         {
-            case HostFacts.Script:
+            case HostScript.InspectFacts:
                 await call.EndAsync(await FactsAsync());
                 return;
-            case HostSigns.Script:
+            case HostScript.InspectAll:
                 await call.EndAsync(await SignsAsync());
                 return;
-            case Connections.Try:
+            case HostScript.TryConnections:
                 await call.EndAsync(Try(arguments[0], arguments[3..]));
                 return;
-            case Connections.CountPackets:
+            case HostScript.CountPackets:
                 await call.EndAsync($"packets={host.Packets}\n");
                 return;
-            case HostScripts.InstallEngine:
+            case HostScript.InstallEngine:
                 await InstallEngineAsync(arguments[0], isTrial: arguments is [_, not "", ..]);
                 break;
-            case HostScripts.StartEngine or Hosts.Nodes.HostDisks.Script or Hosts.Faults.HostState.Script:
+            case HostScript.StartEngine or HostScript.FindData or HostScript.InspectFaults:
                 break;
-            case HostScripts.RaiseNeighbourLimit:
+            case HostScript.RaiseNeighbourLimit:
                 host.NeighbourLimit = int.Parse(arguments[0], CultureInfo.InvariantCulture);
                 break;
-            case HostScripts.InstallSkepd:
+            case HostScript.InstallSkepd:
                 var version = await ReadPackageAsync();
                 await host.ChangeSkepdAsync(() =>
                 {
@@ -89,19 +89,21 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
                     return Task.CompletedTask;
                 });
                 break;
-            case HostScripts.CertifySkepd:
+            case HostScript.CertifySkepd:
                 await host.CertifyAsync(call.Input.AsStream());
                 break;
-            case HostScripts.Configure:
+            case HostScript.ConfigureSkepd:
                 await host.ConfigureAsync(BuffersExtensions.ToArray((await call.Input.ReadAtLeastAsync(MostBytes, host.Power)).Buffer), isTrial: arguments.Length > 0);
                 break;
-            case HostScripts.Leave:
+            case HostScript.Leave:
                 if (host.Engine.NodeId == arguments[0])
                     await host.LeaveAsync();
                 break;
-            case HostScripts.ShowManagers:
+            case HostScript.ShowManagers:
                 host.DockerSocket = arguments[0];
                 break;
+            case { } other:
+                throw new CommandException($"a simulated host cannot run the script {other}");
             default:
                 await RunCommandAsync([.. Words(script).Where(word => word is not ("exec" or ">/dev/null")).Select(word => word.Replace("$1", arguments.FirstOrDefault(), StringComparison.Ordinal))]);
                 return;

@@ -75,7 +75,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             var began = DateTimeOffset.UtcNow;
             try
             {
-                var output = await ssh.RunAsync(host.Target, HostSigns.Script, cancellation: stop);
+                var output = await ssh.InspectAsync(host.Target, HostScript.InspectAll, stop);
                 seen[host.Target] = new SeenHost(host, HostFacts.Parse(output), HostSigns.Parse(output, began, DateTimeOffset.UtcNow))
                 {
                     State = Faults.HostState.Parse(output),
@@ -97,7 +97,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         List<string> NamesOn(SeenHost host) => cluster.Shared.GetValueOrDefault(host.Facts.Engine.NodeId ?? "") ?? [];
         var failures = await EachAsync(hosts.Where(host => NamesOn(host).Count > 0), host => host.Target, async (host, stop) =>
         {
-            var output = await ssh.RunAsync(host.Target, SharedMountChecks.Script, NamesOn(host), cancellation: stop);
+            var output = await ssh.RunAsync(host.Target, HostScript.FindSharedMounts, NamesOn(host), cancellation: stop);
             foreach (var mount in SharedMountChecks.Parse(host.Name, NamesOn(host), output))
                 mounts.Add(mount);
         }, cancellation);
@@ -241,7 +241,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         {
             var tried = Connections.For(host.Index, hosts).Select(port => (port.To, port.Port, Place: $"{AddressOf(port.To)}:{port.Port}")).ToList();
             var neighbour = AddressOf(hosts[(host.Index + 1) % hosts.Count]);
-            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, Connections.Try,
+            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, HostScript.TryConnections,
                 [neighbour, $"{dataPort}", $"{SizeOf(host.Index)}", .. tried.Select(port => port.Place)], cancellation: stop));
             senders[host.Item.Target] = times.Keys.Any(place => place != Connections.FullSize);
             if (times.TryGetValue(Connections.FullSize, out var fullSize))
@@ -252,7 +252,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         await EachAsync(hosts.Index(), host => host.Item.Target, async (host, stop) =>
         {
             var sender = hosts[(host.Index + hosts.Count - 1) % hosts.Count];
-            var packets = HostSigns.Parse(await ssh.RunAsync(host.Item.Target, Connections.CountPackets, cancellation: stop), default, default).Packets;
+            var output = await ssh.InspectAsync(host.Item.Target, HostScript.CountPackets, stop);
+            var packets = HostSigns.Parse(output, default, default).Packets;
             // A busy network may lose some packets, so half of them are enough.
             if (senders.GetValueOrDefault(sender.Target) && packets - host.Item.Signs.Packets is { } arrived)
                 connections.Add(new(sender, host.Item, $"{dataPort}/udp", arrived >= Connections.Burst / 2 ? TimeSpan.Zero : null));

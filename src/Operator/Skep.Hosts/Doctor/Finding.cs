@@ -20,7 +20,7 @@ public sealed record Finding(Severity Severity, string Where, string Problem, st
 public abstract record Repair
 {
     /// <summary>Runs one of skep's scripts on a host.</summary>
-    public sealed record Run(SshTarget Host, string Script, params IReadOnlyList<string> Arguments) : Repair;
+    public sealed record Run(SshTarget Host, HostScript Script, params IReadOnlyList<string> Arguments) : Repair;
 
     public sealed record Drain(string NodeId) : Repair;
 }

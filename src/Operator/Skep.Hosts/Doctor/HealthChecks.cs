@@ -11,7 +11,7 @@ internal static class HealthChecks
         let isStopped = fault.Problem.Cause == Cause.EngineDown && fault.Report.State?.Engine.State == UnitState.Stopped
         select FindingOf(fault.Problem, seen) with
         {
-            Repair = isStopped ? new Repair.Run(fault.Report.Host.Target, HostScripts.StartEngine) : null,
+            Repair = isStopped ? new Repair.Run(fault.Report.Host.Target, HostScript.StartEngine) : null,
         };
 
     public static IEnumerable<Finding> Others(Examination seen) => seen.Diagnose().Others.Select(problem => FindingOf(problem, seen))

@@ -24,12 +24,13 @@ internal static class HostChecks
                 $"check that 'ssh {host}' works, then run skep doctor again");
         foreach (var host in seen.Hosts.Where(host => !host.HasWorkingEngine && !explained.Contains(host.Target)))
         {
-            var leads = hosts.GetValueOrDefault(leader) == host;
+            var asLeader = hosts.GetValueOrDefault(leader) != host ? ""
+                : ", although this host is the leader. The cluster may look healthy while this host's containers are down";
             yield return host.Facts.EngineVersion is null
                 ? new Finding(Severity.Problem, host.Name, "Docker Engine is not installed", "skep apply")
-                : new Finding(Severity.Problem, host.Name,
-                    "Docker Engine is not "
-                    + $"responding{(leads ? ", although this host is the leader. The cluster may look healthy while this host's containers are down" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
+                : new Finding(Severity.Problem, host.Name, $"Docker Engine is not responding{asLeader}",
+                    $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker",
+                    new Repair.Run(host.Target, HostScript.StartEngine));
         }
         var outside = seen.Hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.State: "inactive", Spec.Machine: null })
             .Where(host => !explained.Contains(host.Target)).ToList();
@@ -118,12 +119,14 @@ internal static class HostChecks
             // As in Linux' defaults, the two lower thresholds are an eighth and a half of the limit.
             if (host.Signs.Thresholds is not [var first, var second, var third] || (first >= needed / 8 && second >= needed / 2 && third >= needed))
                 continue;
+            const string Threshold = "net.ipv4.neigh.default.gc_thresh";
             // The remedy lowers none of them.
             var limit = new[] { needed, UsualNeighbours, first * 8, second * 2, third }.Max();
             yield return new Finding(Severity.Problem, host.Name,
                 "the kernel's neighbour (ARP) table is too small for a cluster of this size (gc_thresh1 to 3 are "
                 + $"{string.Join(", ", host.Signs.Thresholds)}), which causes intermittent connection failures",
-                $"ssh {host.Target} sysctl -w net.ipv4.neigh.default.gc_thresh3={limit} net.ipv4.neigh.default.gc_thresh2={limit / 2} net.ipv4.neigh.default.gc_thresh1={limit / 8}", new Repair.Run(host.Target, HostScripts.RaiseNeighbourLimit, limit.ToString(CultureInfo.InvariantCulture)));
+                $"ssh {host.Target} sysctl -w {Threshold}3={limit} {Threshold}2={limit / 2} {Threshold}1={limit / 8}",
+                new Repair.Run(host.Target, HostScript.RaiseNeighbourLimit, $"{limit}"));
         }
     }
 

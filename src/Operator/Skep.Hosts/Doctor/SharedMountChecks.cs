@@ -10,22 +10,6 @@ public sealed record SharedMount(string Host, string Name, string FileSystem, bo
 /// <summary>Checks that nodes have what x-shared declares. Where the mount is missing, tasks write to the node's own disk.</summary>
 internal static class SharedMountChecks
 {
-    /// <summary>The arguments are paths and volumes. It prints a line for each. Listing a folder triggers its automount.</summary>
-    public const string Script = """
-        engine=/run/docker-engine.sock; [ -S $engine ] || engine=/var/run/docker.sock
-        for name; do
-            case $name in
-            /*) echo "$(timeout -s KILL 10 sh -c '
-                    ls -d "$1/." >/dev/null 2>&1 || { echo missing; exit; }
-                    echo $(findmnt -n -o FSTYPE -T "$1/." | tail -n 1) $(mountpoint -q "$1/." && echo mounted)' sh "$name")." ;;
-            *) case $(docker -H unix://$engine volume inspect --format '{{.Driver}} {{len .Options}}' -- "$name" 2>/dev/null) in
-                "" | "local 0") echo plain. ;;
-                *) echo driver. ;;
-                esac ;;
-            esac
-        done
-        """;
-
     private static readonly string[] s_ownDisks = ["ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "tmpfs", "overlay"];
 
     /// <summary>The declared paths and external volumes of the services that may run on a node.</summary>

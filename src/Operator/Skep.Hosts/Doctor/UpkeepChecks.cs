@@ -21,8 +21,9 @@ internal static class UpkeepChecks
         where host.Facts.HasUnboundedLogs
         group host.Name by host.Facts.HasLogFlags into names
         let setting = names.Key
-            ? $"--log-opt max-size={EngineLogs.MaxSize} --log-opt max-file={EngineLogs.MaxFiles} to dockerd's flags"
-            : $"\"log-opts\": {{\"max-size\": \"{EngineLogs.MaxSize}\", \"max-file\": \"{EngineLogs.MaxFiles}\"}} to /etc/docker/daemon.json"
+            ? $"--log-opt max-size={EngineFile.LogSize} --log-opt max-file={EngineFile.LogFiles} to dockerd's flags"
+            : $"\"log-opts\": {{\"max-size\": \"{EngineFile.LogSize}\", \"max-file\": \"{EngineFile.LogFiles}\"}} "
+                + "to /etc/docker/daemon.json"
         select new Finding(Severity.Advice, Checks.Some(names), "container logs are not rotated, and can fill the disk",
             $"add {setting}, and run 'systemctl restart docker', which restarts the host's containers. "
             + "The setting applies to containers created afterwards");

@@ -6,12 +6,6 @@ namespace Skep.Hosts.Faults;
 /// <param name="Paths">The newest first.</param>
 public sealed record ChangedFiles(TimeSpan Age, IReadOnlyList<string> Paths)
 {
-    /// <summary>Prints the age in seconds and the path of files changed within an hour. Their content may be secret.</summary>
-    internal const string Script = """
-        timeout 2 find /etc /usr/bin /usr/sbin /usr/local/bin -xdev ! -type d -cmin -60 ! -name '.*' ! -name '*.cache' -printf '%Cs %p\n' |
-            sort -rn | head -n 100 | awk -v now="$(date +%s)" '{ $1 = now - $1; print }' | list changes
-        """;
-
     private const int MaxShown = 4;
     private const int TogetherSeconds = 20;
 

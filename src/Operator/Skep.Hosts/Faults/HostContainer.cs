@@ -1,4 +1,4 @@
-using static Skep.Hosts.Faults.HostOutput;
+using static Skep.Hosts.HostOutput;
 
 namespace Skep.Hosts.Faults;
 
@@ -6,55 +6,6 @@ namespace Skep.Hosts.Faults;
 /// <param name="Id">Its first 12 digits.</param>
 public sealed record HostContainer(string Id, string ServiceId)
 {
-    /// <summary>
-    /// A shell function for the 100 newest containers of the engine at $engine. It reads cgroups of both versions.
-    /// Users choose paths and labels, so those are escaped, and a mount with special characters is not measured.
-    /// </summary>
-    internal const string Script = """
-        resources() {
-            awk '
-                function value(file, key,   line, words, found) {
-                    while ((getline line <file) > 0)
-                        if (split(line, words, " ") && (key == "" || words[1] == key)) found = words[key == "" ? 1 : 2]
-                    close(file)
-                    return found
-                }
-                function file(kind, name) { return (kind in group ? group[kind] : group[""]) "/" kind "." name }
-                {
-                    split($0, parts, ":")
-                    folder = "/sys/fs/cgroup/" parts[2] substr($0, length(parts[1] parts[2]) + 3)
-                    if (!split(parts[2], kinds, ",")) group[""] = folder
-                    for (i in kinds) group[kinds[i]] = folder
-                }
-                END {
-                    processes = ("pids" in group ? group["pids"] : group[""]) "/cgroup.procs"
-                    while (count++ < 200 && (getline pid <processes) > 0)
-                        if (value("/proc/" pid "/status", "State:") == "T") stopped = stopped pid ","
-                    printf "stopped=%s pids=%s max=%s ", stopped, value(file("pids", "current")), value(file("pids", "max"))
-                    printf "refused=%s ", value(file("pids", "events"), "max")
-                    printf "kills=%s ", value(file("memory", "memory" in group ? "oom_control" : "events"), "oom_kill")
-                    cpu = file("cpu", "stat")
-                    printf "periods=%s throttled=%s", value(cpu, "nr_periods"), value(cpu, "nr_throttled")
-                }' "/proc/$1/cgroup"
-        }
-        containers() {
-            format='{{.State.Pid}} ,{{range .Mounts}}{{if .RW}}{{urlquery .Destination}},{{end}}{{end}}'
-            format=$format' id={{printf "%.12s" .Id}} service={{index .Config.Labels "com.docker.swarm.service.id" | urlquery}}'
-            format=$format' paused={{.State.Paused}} networks={{range .NetworkSettings.Networks}}{{.NetworkID}},{{end}}'
-            format=$format' memory={{.HostConfig.Memory}}'
-            end=$(($(date +%s) + 5))
-            timeout 3 docker -H unix://$engine ps -q --filter label=com.docker.swarm.task | head -n 100 |
-                timeout 3 xargs -r docker -H unix://$engine container inspect --format "$format" |
-            while read -r pid mounts facts && [ "$(date +%s)" -lt $end ]; do
-                down=$(nsenter -t "$pid" -n ip -o link | sed -n '/LOWER_UP/!s/^[0-9]*: \(eth[0-9]*\)@.*/\1/p')
-                full=$([ "$mounts" != , ] && cd "/proc/$pid/root" && echo "$mounts" | tr , '\n' | sed -n 's|%2F|/|g; s|^/|./|p' |
-                    timeout -s KILL 1 xargs -d '\n' stat -f -c '%b %a %c %d %n' |
-                    awk '($1 && $2 < 16 && $2 < $1 / 20) || ($3 && !$4) { print substr($5, 2); exit }')
-                echo "$facts $(resources "$pid") full=$full" down=$down
-            done
-        }
-        """;
-
     /// <summary>A CPU limit is enforced ten times a second.</summary>
     private const int MinPeriods = 100;
 
@@ -86,14 +37,13 @@ public sealed record HostContainer(string Id, string ServiceId)
 
     internal static HostContainer Parse(string line)
     {
-        var values = new HostOutput(line.Split(' '));
-        string[] Items(string key) => values[key]?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var values = new HostOutput(line, ' ');
         var (periods, limit) = (Number(values["periods"]), Number(values["max"]));
         return new(values["id"] ?? "", values["service"] ?? "")
         {
             IsPaused = values["paused"] == "true",
-            StoppedProcesses = [.. Items("stopped").Select(Number).Where(id => id > 0)],
-            Networks = Items("networks"),
+            StoppedProcesses = [.. values.Items("stopped", ',').Select(Number).Where(id => id > 0)],
+            Networks = values.Items("networks", ','),
             DeadInterface = values["down"],
             FullMount = values["full"],
             ReachedProcessLimit = limit > 0 && (Number(values["refused"]) > 0 || Number(values["pids"]) >= limit) ? limit : null,

@@ -80,7 +80,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         Remedy.Of(On($"systemctl restart wg-quick@{Mesh.Device}")).Then($"If that fails, {Run.AsAdmin("skep apply")} sets it up again"));
 
     private HostFault? OfEditedTunnel(IReadOnlyList<HostReport> peers) => !state.HasEditedTunnel ? null : Suspect(
-        Cause.TunnelDown, Effects.Connections, $"The WireGuard configuration of {_name} was edited: {MeshScripts.Files}.conf.",
+        Cause.TunnelDown, Effects.Connections, $"The WireGuard configuration of {_name} was edited: {Mesh.Files}.conf.",
         $"{Run.AsAdmin("skep apply")} writes it again") with
     { Peers = peers };
 

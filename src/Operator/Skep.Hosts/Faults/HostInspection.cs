@@ -9,8 +9,6 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
     /// <summary>Of more hosts, only managers and the nodes of problems are asked.</summary>
     public const int MaxHosts = 24;
 
-    private const string Script = $"{Network.HostFirewallScripts.Inspect}\n{HostState.Script}";
-
     /// <summary>Longer than ssh waits for a connection, so that it can say why.</summary>
     private static readonly TimeSpan s_hostTimeout = TimeSpan.FromSeconds(20);
 
@@ -26,7 +24,7 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
         var (states, silences) = (new ConcurrentDictionary<SshTarget, HostState>(), new ConcurrentDictionary<SshTarget, string>());
         await HostLoop.AskAsync(clock, hosts, host => host.Target,
             async (host, stop) =>
-                states[host.Target] = HostState.Parse(await ssh.RunAsync(host.Target, Script, cancellation: stop)),
+                states[host.Target] = HostState.Parse(await ssh.InspectAsync(host.Target, HostScript.InspectFaults, stop)),
             (host, reason) => silences[host] = reason, cancellation, s_hostTimeout);
         return
         [

@@ -19,20 +19,6 @@ public sealed record TrafficShaper(string Device, string Text);
 /// <summary>The settings of a host that decide whether its IPv4 packets get through.</summary>
 public sealed record HostPaths
 {
-    internal const string Script = $$"""
-        ip -o -4 address show scope global | while read -r _ device _ address _; do
-            read -r mac <"/sys/class/net/$device/address"
-            read -r mtu <"/sys/class/net/$device/mtu" && echo "$device ${address%/*} $mtu $mac"
-        done | list devices
-        ip -4 route show | list routes
-        ip -4 neighbour show | list neighbours
-        ip -o link show | sed -nE '/ master /d; s/^[0-9]+: (veth[0-9a-f]{7})@.* link-netns.*/\1/p' | list detached
-        tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
-        echo "policy.output=$(iptables -w 2 -S OUTPUT | sed -n 's/^-P OUTPUT //p')"
-        {{PacketRule.Script}}
-        {{OddSettings.Script}}
-        """;
-
     public IReadOnlyList<HostDevice> Devices { get; init; } = [];
 
     /// <summary>Those of the main table, without the default route.</summary>
@@ -53,7 +39,7 @@ public sealed record HostPaths
     /// <summary>Whether the policy of iptables' OUTPUT chain is DROP.</summary>
     public bool DeniesOutgoing { get; init; }
 
-    /// <summary>Null unless <see cref="HostFirewallScripts.Inspect"/> has found one.</summary>
+    /// <summary>Null if the host accepts incoming connections by default.</summary>
     public HostFirewall? Firewall { get; init; }
 
     internal static HostPaths Parse(HostOutput output) => new()
@@ -66,7 +52,7 @@ public sealed record HostPaths
         Rules = [.. PacketRule.Parse(output)],
         Settings = [.. output.List("settings").Select(line => line.Split('=', 2)).Select(parts => (parts[0], parts[^1]))],
         DeniesOutgoing = output["policy.output"] == "DROP",
-        Firewall = HostFirewall.Parse(key => output[key]),
+        Firewall = HostFirewall.Parse(output),
     };
 
     /// <param name="text">A subnet or a single address.</param>

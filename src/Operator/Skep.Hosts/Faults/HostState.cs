@@ -1,5 +1,4 @@
-using Skep.Hosts.Network;
-using static Skep.Hosts.Faults.HostOutput;
+using static Skep.Hosts.HostOutput;
 
 namespace Skep.Hosts.Faults;
 
@@ -23,110 +22,6 @@ public sealed record HostRoute(string Address, string? Device);
 /// <summary>Whether the programs, disks and network devices that a node needs work. What a host cannot say is no fault.</summary>
 public sealed record HostState
 {
-    /// <summary>
-    /// Changes nothing, and waits for one hung program at most. It asks only running programs, because asking starts Docker.
-    /// </summary>
-    public const string Script = $$$$"""
-        (
-        {{{{ListFunction}}}}
-        {{{{HostContainer.Script}}}}
-        properties() { systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainCode,StatusErrno "$1" | tr '\n' ' '; }
-        log() { timeout 3 journalctl -q --no-pager -o cat -b -n 100 "_SYSTEMD_UNIT=$1.service" $2; }
-        last_line() { log "$1" | tail -n 1; }
-        limits='(Memory(Max|High|Limit)|CPUQuota|TasksMax|Limit[A-Z]*)=[0-9]|User=|MountFlags=|NoNewPrivileges=|DevicePolicy='
-        limits=$limits'|IPAddress|SocketBind|Restrict|Protect|Private|ReadOnly|Inaccessible|NoExec|CapabilityBounding|SystemCall'
-        unit() {
-            state=$(properties "$2")
-            # Between two attempts, a unit still has the result of the last one.
-            case $state in *SubState=start*) sleep 1; state=$(properties "$2") ;; esac
-            echo "$1.unit=$state"
-            echo "$1.limits="$(grep -hE "^($limits)" \
-                /etc/systemd/system*/"$2".service.d/*.conf /run/systemd/system*/"$2".service.d/*.conf)
-            case $state in
-                *ActiveState=active*)
-                    echo "$1.recent=$(log "$2" --since=-1min | grep -E 'level=error| ERR ' | grep -vE 'Handler for|resolver' | tail -n 1)"
-                    return 0 ;;
-            esac
-            program=$(systemctl show -p ExecStart --value "$2" | sed -nE 's/^. path=([^ ]*(skepd|dockerd|containerd)) .*/\1/p')
-            [ -z "$program" ] || { timeout 3 "$program" --version; [ $? != 124 ] || echo slow; } | grep -q . || echo "$1.broken=$program"
-            case $state in *ExecMainCode=1*) ;; *) return 1 ;; esac
-            error=$(systemctl show -p StatusText --value "$2")
-            echo "$1.error=${error:-$(last_line "$2")}"
-            return 1
-        }
-        hung= manager=
-        answers() {
-            name=$1 service=$2; shift 2
-            [ -z "$hung" ] || return 1
-            timeout 5 "$@" >/dev/null 2>&1
-            [ $? = 124 ] || return 0
-            hung=$name
-            echo "$name.hung=true"
-            echo "$name.error=$(last_line "$service")"
-            echo "$name.process=$(cut -d' ' -f3 "/proc/$(systemctl show -p MainPID --value "$service")/stat")"
-            return 1
-        }
-        info() { timeout 3 docker -H "unix://$1" info --format "$2"; }
-        swarm() { echo "$1.swarm=$(info "$2" '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' | head -n 1)"; }
-        cut_off() {
-            own=" $(ip -o address show | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')"
-            for manager in $(info $engine '{{range .Swarm.RemoteManagers}}{{.Addr}} {{end}}'); do
-                address=$(echo "${manager%:*}" | tr -d '[]')
-                case $own in *" $address "*) continue ;; esac
-                { timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "${manager##*:}" && echo reached || echo "$address"; } &
-            done | { others=$(cat); echo "$others" | grep -q reached || echo "$others" | head -n 1; }
-        }
-        disk() {
-            [ -d "$2" ] || return 0
-            blocks=$(df -Pk "$2" | awk 'NR == 2 { print $2, $4, $6 }')
-            inodes=$(df -Pi "$2" | awk 'NR == 2 { print $2, $4 }')
-            echo "$1.disk=$blocks $inodes $([ -w "$2" ] && echo rw || echo ro)"
-        }
-        setting() { sed -n "s/.*\"$1\" *: *\"\([^\"]*\)\".*/\1/p" "$2" 2>/dev/null | grep . || echo "$3"; }
-        engine=/run/docker-engine.sock; [ -S $engine ] || engine={{{{HostFacts.EngineSocket}}}}
-        root=$(setting data-root /etc/docker/daemon.json /var/lib/docker)
-        data=$(setting data-dir /etc/skep/skepd.json /var/lib/skep)
-        flags=$(systemctl show -p ExecStart --value docker 2>/dev/null; cat /etc/docker/daemon.json 2>/dev/null)
-        case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
-        if unit engine docker && answers engine docker docker -H unix://$engine version; then
-            swarm engine $engine
-            root=$(info $engine '{{.DockerRootDir}}' | grep ^/ || echo "$root")
-            containers | list containers
-            ! command -v bash >/dev/null || manager=$(cut_off)
-            [ -z "$manager" ] || echo "network.route=$manager $(ip -o route get "$manager" | sed -n 's/.* dev \([^ ]*\).*/\1/p')"
-            if timeout 3 docker -H unix://$engine network inspect docker_gwbridge >/dev/null 2>&1; then
-                ip -o -4 address show dev docker_gwbridge up 2>/dev/null | grep -q inet || echo "network.bridge=down"
-                echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' ||
-                for chain in '-S FORWARD' '-t nat -S PREROUTING'; do
-                    ! rules=$(iptables -w 2 $chain 2>/dev/null) || echo "$rules" | grep -q DOCKER || echo "network.rules=missing"
-                done
-            fi
-        fi
-        echo "host.name=$(uname -n)"
-        echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
-        for file in swarm-node.crt swarm-node.key swarm-root-ca.crt; do
-            grep -qe '^-----END' "$root/swarm/certificates/$file" || echo "engine.identity=damaged"
-        done
-        { command -v dockerd || pidof dockerd; } >/dev/null || echo "engine.missing=true"
-        { command -v skepd || systemctl is-active skepd; } >/dev/null || echo "skepd.missing=true"
-        echo "engine.socket=$engine"
-        {{{{ChangedFiles.Script}}}}
-        echo "skepd.folder=$data"
-        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
-        [ "$root" -ef /var/lib/docker ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
-        ! pidof dockerd >/dev/null || [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
-        {{{{HostPaths.Script}}}}
-        socket={{{{HostFacts.SkepSocket}}}}
-        unit skepd skepd && answers skepd skepd docker -H unix://$socket version && swarm skepd $socket
-        tunnel_works() { ip -o -4 address show dev "$1" up | grep -q inet && timeout 3 wg show "$1" public-key; }
-        if [ -s {{{{MeshScripts.Files}}}}.conf ] && ! tunnel_works {{{{Mesh.Device}}}} >/dev/null; then
-            echo "tunnel.down=true"
-            unit tunnel wg-quick@{{{{Mesh.Device}}}}
-        fi
-        [ ! -s {{{{MeshScripts.Files}}}}.mark ] || {{{{MeshScripts.IsAsWritten}}}} || echo "tunnel.edited=true"
-        ) 2>/dev/null | sort -u
-        """;
-
     private const int MaxErrorLength = 400;
 
     public string Hostname { get; init; } = "";
@@ -181,10 +76,8 @@ public sealed record HostState
     /// <summary>Null unless it can connect to none of the other managers that its engine knows.</summary>
     public HostRoute? UnreachedManager { get; init; }
 
-    /// <summary>Reads what <see cref="Script"/> printed, also among other lines.</summary>
-    public static HostState Parse(string output)
+    internal static HostState Parse(HostOutput values)
     {
-        var values = new HostOutput(output.Split('\n'));
         HostDisk? Disk(string name) => ParseDisk(values[$"{name}.disk"] ?? "");
         return new()
         {
@@ -216,7 +109,7 @@ public sealed record HostState
 
     private static HostUnit ParseUnit(HostOutput values, string name)
     {
-        var unit = new HostOutput(values[$"{name}.unit"]?.Split(' ') ?? []);
+        var unit = new HostOutput(values[$"{name}.unit"] ?? "", ' ');
         string Property(string key) => unit[key] ?? "";
         var state = (Property("ActiveState"), Property("SubState")) switch
         {

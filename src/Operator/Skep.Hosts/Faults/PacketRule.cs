@@ -8,17 +8,6 @@ namespace Skep.Hosts.Faults;
 /// <param name="Text">Its matches and its action.</param>
 public sealed partial record PacketRule(string Table, string Chain, string Text)
 {
-    /// <summary>Prints the rules that decide, without the chains of Docker, and the bans of fail2ban that hit nothing.</summary>
-    internal const string Script = """
-        timeout 3 iptables-save -c | awk '/^\*/ { table = substr($0, 2) }
-            $3 ~ /^f2b-/ && ($1 == "[0:0]" || bans++ > 200) { next }
-            /-j (ACCEPT|RETURN|DROP|REJECT|REDIRECT|DNAT|DOCKER-USER)/ && ($3 == "DOCKER-USER" || $3 !~ /^DOCKER/) {
-                print table, $0 }' | list iptables
-        timeout 3 nft -a -t list ruleset | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-            table !~ /^ip6? (filter|nat|raw|mangle|docker.*)$/ && /(accept|return|drop|reject|redirect|dnat) .*# handle/ {
-                $1 = $1; print table, chain, $0 }' | list nftables
-        """;
-
     /// <summary>Null for iptables.</summary>
     public long? Handle { get; init; }
 

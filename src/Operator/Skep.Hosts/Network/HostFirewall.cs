@@ -71,17 +71,15 @@ public sealed partial record HostFirewall(FirewallKind Kind, IReadOnlyList<strin
         _ => rule.IsIPv6 ? [] : [IptablesText(rule) + (IsEditable ? IptablesMark : " -j ACCEPT")],
     };
 
-    /// <param name="value">Gives what <see cref="HostFirewallScripts.Inspect"/> printed for a key.</param>
     /// <returns>Null if the host has no such firewall.</returns>
-    internal static HostFirewall? Parse(Func<string, string?> value)
+    internal static HostFirewall? Parse(HostOutput output)
     {
-        string[] List(string key) => (value(key) ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (!Enum.TryParse<FirewallKind>(value("host-firewall"), ignoreCase: true, out var kind))
+        if (!Enum.TryParse<FirewallKind>(output["host-firewall"], ignoreCase: true, out var kind))
             return null;
-        return new(kind, List("live-rules"), List(kind == FirewallKind.Ufw ? "live-rules" : "saved-rules"))
+        return new(kind, output.Items("live-rules", ';'), output.Items(kind == FirewallKind.Ufw ? "live-rules" : "saved-rules", ';'))
         {
-            Place = value("rules-place") ?? "",
-            Zones = List("zones"),
+            Place = output["rules-place"] ?? "",
+            Zones = output.Items("zones", ';'),
         };
     }
 

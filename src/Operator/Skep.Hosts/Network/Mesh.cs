@@ -10,6 +10,9 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
 {
     public const string Device = "skep0";
 
+    /// <summary>Followed by .key, .conf and .mark.</summary>
+    internal const string Files = $"/etc/wireguard/{Device}";
+
     /// <summary>Not WireGuard's usual port, which an admin's own VPN may have.</summary>
     public const int Port = 51377;
 
@@ -99,7 +102,7 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
         {
             throw new CommandException($"{one.Host} and {other.Host} have the same WireGuard {what}, "
                 + "perhaps from one disk image. On the host that has not joined yet, run: "
-                + $"systemctl stop wg-quick@{Device}; rm {MeshScripts.Files}.*");
+                + $"systemctl stop wg-quick@{Device}; rm {Mesh.Files}.*");
         }
     }
 }

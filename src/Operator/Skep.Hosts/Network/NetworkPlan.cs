@@ -92,7 +92,7 @@ public static class NetworkPlan
             {
                 throw new CommandException($"{prepared.Target} was set up for a WireGuard mesh. Nothing was changed. To finish that, add --wireguard "
                     + "to skep up. To remove the mesh instead, run on that host: "
-                    + $"systemctl disable --now wg-quick@{Mesh.Device} && rm {MeshScripts.Files}.*");
+                    + $"systemctl disable --now wg-quick@{Mesh.Device} && rm {Mesh.Files}.*");
             }
         }
         else if (members.Find(host => host.Value.Network.Address is not { } address || !subnet.Contains(address)) is { Key: { } outside } found)

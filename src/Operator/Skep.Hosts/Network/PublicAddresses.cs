@@ -18,7 +18,7 @@ public static class PublicAddresses
         IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeProvider clock, CancellationToken cancellation)
     {
         const int Sample = 10;
-        var facts = await PresentRoles.AskAsync(hosts.Take(Sample), ssh, clock, cancellation);
+        var facts = await HostFacts.ReadAllAsync(ssh, clock, hosts.Take(Sample).Select(host => host.Target), failed: null, cancellation);
         return facts.Values.Any(host => host.Engine.IsActive) ? null
             : hosts.FirstOrDefault(host => facts.TryGetValue(host.Target, out var seen) && Contains($"{Mesh.EndpointOf(host, seen)}"))?.Target;
     }

@@ -64,7 +64,7 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
             from node in nodes.Where(moved.Fits)
             group folder by node.Spec.Labels![DockerLabels.Host];
         foreach (var host in folders)
-            await ssh.RunAsync(SshTarget.Parse(host.Key), RecoveryScripts.CreateFolders, [.. host.Distinct()], cancellation: cancellation);
+            await ssh.RunAsync(SshTarget.Parse(host.Key), HostScript.CreateFolders, [.. host.Distinct()], cancellation: cancellation);
     }
 
     private List<string> Redirected(Types.Service service, Dictionary<string, Types.Node> successors) =>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using System.Text.Json;
 using Skep.Planning.Recovery;
 using Skep.Stacks;
@@ -21,7 +20,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(15);
 
-    private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
+    private IReadOnlyDictionary<SshTarget, HostFacts> _facts = new Dictionary<SshTarget, HostFacts>();
 
     public IReadOnlyDictionary<SshTarget, HostFacts> Facts => _facts;
 
@@ -41,14 +40,13 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
     public async Task InspectAsync(CancellationToken cancellation)
     {
         var failures = new ConcurrentBag<string>();
-        await HostLoop.AskAsync(clock, hosts, host => host.Target,
-            async (host, stop) => _facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),
-            (host, reason) => failures.Add($"{host}: {reason}"), cancellation);
+        var targets = hosts.Select(host => host.Target);
+        _facts = await HostFacts.ReadAllAsync(ssh, clock, targets, (host, reason) => failures.Add($"{host}: {reason}"), cancellation);
         if (!failures.IsEmpty)
             throw new CommandException($"cannot reach {Amounts.Say((failures.Count, "host"))}") { Details = [.. failures.Order(StringComparer.Ordinal)] };
         foreach (var host in hosts.Where(host => IsMember(_facts[host.Target].Skepd)))
         {
-            if (await ssh.RunAsync(host.Target, RecoveryScripts.ReadMark, cancellation: cancellation) is { Length: > 0 } mark)
+            if (await ssh.RunAsync(host.Target, HostScript.ReadRecoveryMark, cancellation: cancellation) is { Length: > 0 } mark)
                 (First, Unfinished) = (host, Parse(mark));
         }
     }
@@ -79,8 +77,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
             .Select(SshTarget.Parse).Where(host => !_facts.ContainsKey(host)).Take(MaxProbedHosts).ToList();
         if (former.Count > 0)
             report("checking that the former hosts are gone");
-        var answers = await PresentRoles.AskAsync(former.Select(host => new HostSpec(host, HostRole.Worker)), known, clock,
-            cancellation);
+        var answers = await HostFacts.ReadAllAsync(known, clock, former, failed: null, cancellation);
         return answers.FirstOrDefault(host => host.Value.Skepd.ClusterId == summary.ClusterId || summary.Nodes.Any(node => node.Id == host.Value.Engine.NodeId)).Key;
     }
 
@@ -89,12 +86,11 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
     public async Task RestoreAsync(ClusterSpec spec, BackupSource source, string unlockKey, bool isDrill, CancellationToken cancellation)
     {
         await ReadAsync(source, "fetch", "download the state and the images", cancellation);
-        var facts = HostFacts.Parse(await ssh.RunAsync(First.Target, HostFacts.Script, cancellation: cancellation));
+        var facts = await HostFacts.ReadAsync(ssh, First.Target, cancellation);
         var address = HostWork.AdvertisedBy(spec, spec.Hosts.First(host => host.Target == First.Target), facts);
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{unlockKey}\n"));
-        await DuringAsync("restore the cluster's state", ssh.RunAsync(First.Target, RecoveryScripts.Restore,
+        await DuringAsync("restore the cluster's state", ssh.SendAsync(First.Target, HostScript.RestoreCluster,
             [$"{address}:{HostWork.ClusterPort}", spec.Settings?.GetValueOrDefault("data-dir") ?? DefaultDataDirectory,
-                isDrill ? VolumeLabels.Drill : "unfinished"], input, cancellation));
+                isDrill ? VolumeLabels.Drill : "unfinished"], $"{unlockKey}\n", cancellation));
     }
 
     /// <summary>Waits until the first manager leads, and its engine has joined.</summary>
@@ -108,7 +104,8 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
                 && await api.Nodes.FindAsync(id, cancellation) is { Status.State: NodeState.Ready };
         }, cancellation);
 
-    public Task FinishAsync(CancellationToken cancellation) => ssh.RunAsync(First.Target, RecoveryScripts.Finish, cancellation: cancellation);
+    public Task FinishAsync(CancellationToken cancellation) =>
+        ssh.RunAsync(First.Target, HostScript.FinishRecovery, cancellation: cancellation);
 
     private static bool IsMember(SwarmPart part) => part.State is not ("" or "inactive");
 
@@ -116,8 +113,8 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
 
     private async Task<ClusterBackupInfo> ReadAsync(BackupSource source, string mode, string activity, CancellationToken cancellation)
     {
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes(source.Settings));
-        var reading = ssh.RunAsync(First.Target, RecoveryScripts.ReadBackup, [Archive.Name, source.Folder, source.Snapshot ?? "", mode], input, cancellation);
+        string[] arguments = [Archive.Name, source.Folder, source.Snapshot ?? "", mode];
+        var reading = ssh.SendAsync(First.Target, HostScript.ReadBackup, arguments, source.Settings, cancellation);
         await DuringAsync(activity, reading);
         return Parse(await reading);
     }

@@ -9,12 +9,11 @@ public sealed record InstalledHost(SshTarget Target, HostFacts Facts, IReadOnlyL
 {
     public bool HasManager => Facts.SkepVersion is not null || Facts.Engine.IsManager;
 
-    /// <summary>Reads what <see cref="UninstallScripts.Inspect"/> printed.</summary>
-    internal static InstalledHost Parse(SshTarget target, string output)
+    internal static async Task<InstalledHost> ReadAsync(ISsh ssh, SshTarget host, CancellationToken cancellation)
     {
-        var values = output.Split('\n').Select(line => line.Split('=', 2)).Where(parts => parts.Length == 2).ToLookup(parts => parts[0], parts => parts[1]);
-        List<string> All(string key) => [.. values[key].Distinct().Order(StringComparer.Ordinal)];
-        return new(target, HostFacts.Parse(output), [.. values["certificate"].Select(ClusterOf).Distinct()], All("service"), All("volume"), All("kept"));
+        var output = await ssh.InspectAsync(host, HostScript.InspectInstallation, cancellation);
+        var clusters = output.Items("certificates").Select(ClusterOf).Distinct().ToList();
+        return new(host, HostFacts.Parse(output), clusters, output.All("service"), output.All("volume"), output.All("kept"));
     }
 
     private static string ClusterOf(string base64) => NodeCertificate.Parse(base64)?.ClusterId ?? "of a damaged certificate";
@@ -24,6 +23,9 @@ public sealed record InstalledHost(SshTarget Target, HostFacts Facts, IReadOnlyL
 /// <param name="Strangers">The hostnames of nodes that are not in cluster.yaml.</param>
 public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnlyList<string> Strangers, bool DeletesData)
 {
+    /// <summary>Followed by the time.</summary>
+    internal const string KeptState = "/var/lib/skep-uninstalled-";
+
     /// <exception cref="CommandException">A host is in another cluster, or its engine cannot say what it has.</exception>
     public static UninstallPlan Of(ClusterSpec spec, IReadOnlyList<InstalledHost> hosts, IEnumerable<NodeFacts> nodes, bool deletesData)
     {
@@ -63,7 +65,7 @@ public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnly
         if (DeletesData && (hasState || host.KeptStates.Count > 0))
             yield return "DELETE the cluster's state, with its secrets and certificates";
         else if (hasState)
-            yield return $"keep the cluster's state in {UninstallScripts.KeptState}TIME" + (facts.Engine.IsManager ? ", which restarts the engine" : "");
+            yield return $"keep the cluster's state in {KeptState}TIME" + (facts.Engine.IsManager ? ", which restarts the engine" : "");
         if (host.Volumes.Count > 0)
             yield return $"{(DeletesData ? "DELETE" : "keep")} the volumes {string.Join(", ", host.Volumes)}";
         if (DeletesData && host.Volumes.Contains(VolumeLabels.StorageVolume))

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts.Uninstalling;
@@ -19,7 +18,7 @@ public sealed class Uninstaller(ClusterSpec spec, ISsh ssh, TimeProvider clock, 
         }
         var hosts = new ConcurrentDictionary<SshTarget, InstalledHost>();
         await EachAsync(spec.Hosts.Select(host => host.Target),
-            async (host, stop) => hosts[host] = InstalledHost.Parse(host, await ssh.RunAsync(host, UninstallScripts.Inspect, cancellation: stop)),
+            async (host, stop) => hosts[host] = await InstalledHost.ReadAsync(ssh, host, stop),
             "Nothing was changed. Remove hosts that are gone for good from cluster.yaml", cancellation);
         return UninstallPlan.Of(spec, [.. spec.Hosts.Select(host => hosts[host.Target])], await NodesAsync(hosts.Values, cancellation), deletesData);
     }
@@ -29,36 +28,33 @@ public sealed class Uninstaller(ClusterSpec spec, ISsh ssh, TimeProvider clock, 
     {
         const string Advice = "Run the same command again";
         var hosts = plan.Hosts.ToDictionary(host => host.Target);
-        var kept = FormattableString.Invariant($"{UninstallScripts.KeptState}{clock.GetUtcNow():yyyyMMdd-HHmmss}");
-        await EachAsync(hosts.Keys, (host, stop) => ssh.RunAsync(host, UninstallScripts.HoldVolumes, cancellation: stop), Advice, cancellation);
+        var kept = FormattableString.Invariant($"{UninstallPlan.KeptState}{clock.GetUtcNow():yyyyMMdd-HHmmss}");
+        await EachAsync(hosts.Keys, (host, stop) => ssh.RunAsync(host, HostScript.HoldVolumes, cancellation: stop), Advice, cancellation);
         // Managers would start the tasks of one host on the next.
         await EachAsync(hosts.Keys.Where(host => hosts[host].HasManager), async (host, stop) =>
         {
-            var state = await ssh.RunAsync(host, UninstallScripts.StopManager, [kept, hosts[host].Facts.Engine.IsManager ? "stock" : ""], cancellation: stop);
+            var kind = hosts[host].Facts.Engine.IsManager ? "stock" : "";
+            var state = await ssh.RunAsync(host, HostScript.StopManager, [kept, kind], cancellation: stop);
             state = state.Trim() is { Length: > 0 } folder ? folder : hosts[host].KeptStates is [.., var earlier] ? earlier : "";
             report(host, plan.DeletesData || state.Length == 0 ? "the manager is stopped" : $"the manager is stopped, and its state is in {state}");
         }, Advice, cancellation);
         await EachAsync(hosts.Keys, async (host, stop) =>
         {
-            await ssh.RunAsync(host, UninstallScripts.Remove, cancellation: stop);
+            await ssh.RunAsync(host, HostScript.RemoveSkep, cancellation: stop);
             if (hosts[host].Facts.Wrapper is not null && await new WrapperSetup(ssh, host, stop).RemoveAsync() is [_, ..] users)
             {
                 report(host, $"{WrapperSettings.Folder} stays, because these containers run through it: {Amounts.Shorten(users)}. "
                     + "It grants nothing any more. To remove it, recreate the containers, and run this command again");
             }
             if (hosts[host].Facts.EngineTls is not null)
-                await CloseEngineAsync(host, stop);
+            {
+                var settings = HostWork.EngineSettings(await EngineFile.ReadAsync(ssh, host, stop), isServed: false);
+                await ssh.SendAsync(host, HostScript.HideEngine, [], settings, stop);
+            }
             if (plan.DeletesData)
-                await ssh.RunAsync(host, UninstallScripts.DeleteData, hosts[host].Volumes, cancellation: stop);
+                await ssh.RunAsync(host, HostScript.DeleteData, hosts[host].Volumes, cancellation: stop);
             report(host, "Skep is removed");
         }, Advice, cancellation);
-    }
-
-    private async Task CloseEngineAsync(SshTarget host, CancellationToken cancellation)
-    {
-        var settings = HostWork.EngineSettings(await ssh.RunAsync(host, EngineFile.Read, cancellation: cancellation), isServed: false);
-        using var input = new MemoryStream(Encoding.UTF8.GetBytes(settings));
-        await ssh.RunAsync(host, HostScripts.HideEngine, input: input, cancellation: cancellation);
     }
 
     /// <returns>None if the managers do not answer, as after an interrupted run.</returns>

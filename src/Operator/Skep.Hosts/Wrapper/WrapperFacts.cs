@@ -50,26 +50,25 @@ public sealed record WrapperFacts(WrapperState State)
 
     public bool IsEnabled => State != WrapperState.Disabled;
 
-    /// <summary>Reads what <see cref="WrapperScripts.Facts"/> printed.</summary>
     /// <returns>Null if the host has no wrapper.</returns>
-    internal static WrapperFacts? Parse(Func<string, string?> value)
+    internal static WrapperFacts? Parse(HostOutput output)
     {
-        if (value("wrapper.settings") is not { } settings)
+        if (output["wrapper.settings"] is not { } settings)
             return null;
-        string[] Words(string key) => value($"wrapper.{key}")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        string[] Words(string key) => output.Items($"wrapper.{key}");
         var devices = Words("devices").SelectMany(WithFolders).Concat(Words("links")).Select(HostLabel.OfDevice).OfType<HostLabel>();
         var facts = new WrapperFacts(WrapperState.InvalidSettings)
         {
-            Tag = value("wrapper.program"),
+            Tag = output["wrapper.program"],
             Used = [.. Words("used").Where(WrapperSettings.IsWrapper)],
-            AreGpusUnknown = value("wrapper.driver") is not null,
+            AreGpusUnknown = output.Has("wrapper.driver"),
             Services = Words("services"),
             Labels = [HostLabel.Wrapper, .. Words("gpus").Select(HostLabel.OfGpu).Concat(devices).DistinctBy(label => label.Name)],
         };
         try
         {
             var file = EngineFile.Parse(Encoding.UTF8.GetString(Convert.FromBase64String(settings)));
-            return facts with { State = facts.StateOf(file, value("wrapper.default"), Words("scripts")) };
+            return facts with { State = facts.StateOf(file, output["wrapper.default"], Words("scripts")) };
         }
         catch (Exception e) when (e is CommandException or FormatException)
         {

@@ -5,9 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Hosts;
-using Skep.Hosts.Nodes;
 using Skep.Hosts.Recovery;
-using Skep.Hosts.Uninstalling;
 using Skep.Planning.Recovery;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Stacks;
@@ -19,7 +17,6 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
 {
     public const string DefaultEngine = "26.1.5";
 
-    private static readonly string s_installSystemImage = HostScripts.InstallSystemImage;
     private static readonly string s_certificate = NewCertificate();
 
     private SimulatedCluster Cluster => datacenter.Cluster;
@@ -30,18 +27,18 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
     /// <returns>The script's output.</returns>
     public async Task<string> RunAsync(string script, IReadOnlyList<string> arguments, Stream? input)
     {
-        switch (script)
+        switch (HostScripts.Identify(script))
         {
-            case HostFacts.Script:
+            case HostScript.InspectFacts:
                 return Facts();
-            case HostDisks.Script:
+            case HostScript.FindData:
                 return string.Concat(server.Data.Where(_ => !Cluster.DeniesVolumes).Select(copy => $"volume {copy.Name} -\n"));
-            case UninstallScripts.Inspect:
-                return Facts() + (server.IsMember ? $"certificate={s_certificate}\n" : "")
+            case HostScript.InspectInstallation:
+                return Facts() + (server.IsMember ? $"certificates={s_certificate}\n" : "")
                     + string.Concat(server.Host.Volumes.Keys.Select(volume => $"volume={volume}\n"));
-            case RecoveryScripts.ReadMark:
+            case HostScript.ReadRecoveryMark:
                 return mutant is LifecycleMutant.HidesRecoveryMark ? "" : server.RecoveryMark ?? "";
-            case RecoveryScripts.ReadBackup:
+            case HostScript.ReadBackup:
                 var summary = JsonSerializer.Serialize(Backup!, RecoveryJson.Default.ClusterBackupInfo);
                 server.RecoveryMark = arguments[3] == "fetch" ? summary : server.RecoveryMark;
                 return summary;
@@ -53,46 +50,46 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
 
     private async Task ChangeAsync(string script, IReadOnlyList<string> arguments, Stream? input)
     {
-        switch (script)
+        switch (HostScripts.Identify(script))
         {
-            case HostScripts.InstallEngine when arguments is [var version, "", _]:
+            case HostScript.InstallEngine when arguments is [var version, "", _]:
                 await InstallEngineAsync(version.Length > 0 ? $"{version}.0" : DefaultEngine);
                 break;
-            case HostScripts.InstallSkepd:
+            case HostScript.InstallSkepd:
                 await InstallSkepdAsync(VersionIn(input!));
                 break;
-            case var _ when script == s_installSystemImage:
+            case null when script == HostScripts.InstallSystemImage:
                 server.SystemImages.Add(SystemImageArchive.Read(((FileStream)input!).Name).Tag);
                 break;
-            case HostScripts.Leave when server.Host.NodeId == arguments[0] && mutant is not LifecycleMutant.IgnoresLeave:
+            case HostScript.Leave when server.Host.NodeId == arguments[0] && mutant is not LifecycleMutant.IgnoresLeave:
                 await datacenter.LeaveAsync(server);
                 break;
-            case HostScripts.StartEngine:
+            case HostScript.StartEngine:
                 while (server.IsEngineRestarting)
                     await Cluster.Loop.Delay(TimeSpan.FromSeconds(1));
                 break;
-            case RecoveryScripts.Restore when !server.HasSkepdState:
+            case HostScript.RestoreCluster when !server.HasSkepdState:
                 await RestoreAsync(arguments[2]);
                 break;
-            case RecoveryScripts.Finish:
+            case HostScript.FinishRecovery:
                 server.RecoveryMark = null;
                 break;
-            case UninstallScripts.StopManager:
+            case HostScript.StopManager:
                 (server.IsSkepdDown, server.HasSkepdState) = (true, false);
                 break;
-            case UninstallScripts.Remove:
+            case HostScript.RemoveSkep:
                 if (server.IsMember)
                     await datacenter.LeaveAsync(server);
                 (server.Skepd, server.IsSkepdDown, server.RecoveryMark) = (null, false, null);
                 server.SystemImages.Clear();
                 break;
-            case UninstallScripts.DeleteData:
+            case HostScript.DeleteData:
                 datacenter.CheckLoss(server, server.Data.Where(copy => arguments.Contains(copy.Name)));
                 foreach (var volume in arguments)
                     server.Host.Volumes.Remove(volume);
                 break;
-            case HostScripts.InstallEngine or HostScripts.Leave or HostScripts.ShowManagers or RecoveryScripts.Restore
-                or UninstallScripts.HoldVolumes:
+            case HostScript.InstallEngine or HostScript.Leave or HostScript.ShowManagers or HostScript.RestoreCluster
+                or HostScript.HoldVolumes:
                 break;
             default:
                 throw new InvalidOperationException($"This script is not simulated: {script}");

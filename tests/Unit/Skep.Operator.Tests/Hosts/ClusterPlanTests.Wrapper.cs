@@ -23,7 +23,7 @@ public sealed partial class ClusterPlanTests
     {
         Assert.Equal("w1", Assert.IsType<HostChange.InstallWrapper>(OnlyChange(WithWrapper(null))).Host.Target.Host);
         var output = "wrapper.settings=e30=\nwrapper.devices=/dev/null /dev/tty1 /dev/dri/card0 /dev/ttyUSB0\nwrapper.gpus=0";
-        var change = OnlyChange(WithWrapper(Working with { Labels = HostFacts.Parse(output).Wrapper!.Labels }));
+        var change = OnlyChange(WithWrapper(Working with { Labels = HostFacts.Parse(new(output)).Wrapper!.Labels }));
         Assert.Equal("record the devices GPU 0, /dev/dri, /dev/ttyUSB0", change.Text);
         Assert.Equal(["true", "0", "/dev/dri", "/dev/dri/card0", "/dev/ttyUSB0"], ((HostChange.UpdateNode)change).Labels.Values);
     }

@@ -341,8 +341,8 @@ public sealed partial class ClusterPlanTests
         var seen = Seen(spec, host => host.Host switch
         {
             "m1" => Bare with { SystemImages = ["0.9.0-old"] },
-            "w1" => Bare with { SystemImages = HostFacts.Parse("system-images=none").SystemImages, Architecture = "aarch64" },
-            "w2" => Bare with { SystemImages = HostFacts.Parse("system-images=0.9.0-old 1.0.0-new ").SystemImages },
+            "w1" => Bare with { SystemImages = HostFacts.Parse(new("system-images=none")).SystemImages, Architecture = "aarch64" },
+            "w2" => Bare with { SystemImages = HostFacts.Parse(new("system-images=0.9.0-old 1.0.0-new ")).SystemImages },
             _ => Bare with { SystemImages = [], Architecture = "riscv64" },
         });
         var installs = ClusterPlan.Changes(spec, seen).OfType<HostChange.InstallSystemImage>();
@@ -363,7 +363,7 @@ public sealed partial class ClusterPlanTests
     [Fact]
     public void A_host_says_what_it_is_in_lines()
     {
-        var facts = HostFacts.Parse("""
+        var facts = HostFacts.Parse(new("""
             system=Debian GNU/Linux 12 (bookworm)
             hostname=m1
             architecture=x86_64
@@ -374,14 +374,14 @@ public sealed partial class ClusterPlanTests
             manager=active 7xk8 true abc
             addresses=10.0.0.1 192.168.1.1 
             neighbours=
-            """);
+            """));
         Assert.Equal(("m1", "20.10.24+dfsg1", "0.1.0"), (facts.Hostname, facts.EngineVersion, facts.SkepVersion));
         Assert.Equal((new SwarmPart("active", "7xk8", false, ""), new SwarmPart("active", "7xk8", true, "abc")), (facts.Engine, facts.Skepd));
         Assert.Equal(["10.0.0.1", "192.168.1.1"], facts.Addresses);
         Assert.Null(facts.NeighbourLimit);
-        Assert.Equal("inactive", HostFacts.Parse("member=inactive  false ").Engine.State);
+        Assert.Equal("inactive", HostFacts.Parse(new("member=inactive  false ")).Engine.State);
         // Just promoted: it does not know its cluster yet.
-        Assert.False(HostFacts.Parse("manager=active 7xk8 true ").Skepd.IsManager);
+        Assert.False(HostFacts.Parse(new("manager=active 7xk8 true ")).Skepd.IsManager);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Skep.UnitTests.Hosts;
 
-/// <summary>What the manager h3 says of itself, in the lines of <see cref="HostState.Script"/>, beside the cluster's verdict.</summary>
+/// <summary>What the manager h3 says of itself, in the lines of its inspection, beside the cluster's verdict.</summary>
 public sealed class DiagnosisTests
 {
     private const string Running = "LoadState=loaded ActiveState=active SubState=running";
@@ -78,7 +78,7 @@ public sealed class DiagnosisTests
     {
         foreach (var verdict in (Overview?[])[null, Scenes.Applications(leader: "unknown").Overview])
         {
-            var remedy = Diagnosis.Of(verdict, [Report("n", HostState.Parse(LostLog))], []).Problems[0].Remedy;
+            var remedy = Diagnosis.Of(verdict, [Report("n", HostState.Parse(new(LostLog)))], []).Problems[0].Remedy;
             Assert.StartsWith("keep its files", remedy.Text, StringComparison.Ordinal);
         }
     }
@@ -126,7 +126,7 @@ public sealed class DiagnosisTests
         Assert.Contains("Docker Engine: invalid key", problem.Text, StringComparison.Ordinal);
         Assert.Equal(leaves, problem.Remedy.Text.Contains("swarm leave", StringComparison.Ordinal));
         var cluster = Scenes.Applications().Lost("h3");
-        var stock = Report(cluster.Nodes[2].Id, HostState.Parse(lines)) with { NeedsSkepd = false };
+        var stock = Report(cluster.Nodes[2].Id, HostState.Parse(new(lines))) with { NeedsSkepd = false };
         Assert.DoesNotContain("leave", Diagnosis.Of(cluster.Overview, [stock], []).Problems[0].Remedy.Text, StringComparison.Ordinal);
     }
 
@@ -152,7 +152,7 @@ public sealed class DiagnosisTests
     public void An_engine_that_is_a_new_node_explains_why_the_former_one_is_gone(string lines, string text, string command)
     {
         var cluster = Unreachable();
-        var state = HostState.Parse($"host.name=h3\nengine.unit={Running}\nengine.swarm=active\n{lines}");
+        var state = HostState.Parse(new($"host.name=h3\nengine.unit={Running}\nengine.swarm=active\n{lines}"));
         var report = Report("new", state) with { FormerNodeId = cluster.Nodes[2].Id };
         var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [report], []).Problems);
         Assert.StartsWith(text, problem.Text, StringComparison.Ordinal);
@@ -175,7 +175,7 @@ public sealed class DiagnosisTests
         new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
 
     private static Diagnosis Diagnose(SampleCluster cluster, string lines) =>
-        Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))], []);
+        Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse(new($"host.name=h3\n{lines}")))], []);
 
     private static HostReport Report(string node, HostState? state) =>
         new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true, IsInMesh = true };

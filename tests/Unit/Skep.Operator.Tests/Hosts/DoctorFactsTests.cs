@@ -36,8 +36,8 @@ public sealed class DoctorFactsTests
                 *) echo 'web 1' ;;
             esac
             """);
-        var (_, _, output) = await host.RunAsync(HostSigns.CountUntagged);
-        Assert.Equal(2, HostSigns.Parse(output, default, default).UntaggedImages);
+        var (_, _, output) = await host.RunAsync(HostScripts.Calling("count_untagged"));
+        Assert.Equal(2, HostSigns.Parse(new(output), default, default).UntaggedImages);
     }
 
     [Theory]
@@ -45,13 +45,13 @@ public sealed class DoctorFactsTests
     [InlineData("Engine containerd runc Skep", false)]
     [InlineData("", false)]
     public void The_components_say_who_answers_on_the_Docker_socket(string components, bool isEngine) =>
-        Assert.Equal(isEngine, HostSigns.Parse($"socket={components}", default, default).EngineKeepsSocket);
+        Assert.Equal(isEngine, HostSigns.Parse(new($"socket={components}"), default, default).EngineKeepsSocket);
 
     [Fact]
     public void A_host_says_how_it_is_in_lines()
     {
         var began = DateTimeOffset.FromUnixTimeSeconds(1000);
-        var signs = HostSigns.Parse($"""
+        var signs = HostSigns.Parse(new($"""
             begin=1000.500000000
             advertised=10.0.0.1
             device=eth0
@@ -64,7 +64,7 @@ public sealed class DoctorFactsTests
             complaints=3
             packets=77
             end=1003.25
-            """, began, began.AddSeconds(3.5));
+            """), began, began.AddSeconds(3.5));
         Assert.Equal(new ClockLead(TimeSpan.FromSeconds(-0.25), TimeSpan.FromSeconds(0.5)), signs.Clock);
         Assert.Equal(("10.0.0.1", "eth0", 1450, 4, 3, 77L),
             (signs.Advertised, signs.Device, signs.Mtu, signs.Cores, signs.Complaints, signs.Packets));
@@ -73,7 +73,9 @@ public sealed class DoctorFactsTests
         Assert.Equal(2046, Assert.Single(signs.Certificates).End.Year);
         Assert.False(signs.WantsNftables);
         // What a host cannot say is not a trouble.
-        Assert.Empty(Checks.Run(new Examination { Now = began, Hosts = [new SeenHost(new HostSpec(Client.SshTarget.Parse("h"), HostRole.Worker), new HostFacts { EngineVersion = "26.1" }, HostSigns.Parse("syncs=\nbegin=%N", began, began))] }));
+        var unknown = HostSigns.Parse(new("syncs=\nbegin=%N"), began, began);
+        var host = new SeenHost(new(Client.SshTarget.Parse("h"), HostRole.Worker), new() { EngineVersion = "26.1" }, unknown);
+        Assert.Empty(Checks.Run(new Examination { Now = began, Hosts = [host] }));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class DoctorOverlapTests
     [InlineData("172.16.0.0/12 172.17.0.0/16", null)]
     [InlineData("10.0.0.0/8 172.18.0.0/17", "172.18.0.0/17")]
     public void Only_a_route_within_the_subnet_of_docker_gwbridge_takes_its_traffic(string routes, string? overlap) =>
-        Assert.Equal(overlap, HostSigns.Parse($"bridge=172.18.0.0/16\nelsewhere={routes}\n", default, default).BridgeOverlap);
+        Assert.Equal(overlap, HostSigns.Parse(new($"bridge=172.18.0.0/16\nelsewhere={routes}\n"), default, default).BridgeOverlap);
 
     [Fact]
     public void An_ingress_network_with_a_node_in_it_is_a_problem()
@@ -78,7 +78,8 @@ public sealed class DoctorOverlapTests
         {
             Now = default,
             Cluster = ClusterFacts.From([Node("h1", address: address)], [_web], _tasks, [_ingress, _back], null),
-            Hosts = [new(new(SshTarget.Parse("h1"), HostRole.Manager), HostFacts.Parse($"hostname=h1\naddresses={address}\nroutes={routes}"), new())],
+            Hosts = [new(new(SshTarget.Parse("h1"), HostRole.Manager),
+                HostFacts.Parse(new($"hostname=h1\naddresses={address}\nroutes={routes}")), new())],
         }),
     ];
 }

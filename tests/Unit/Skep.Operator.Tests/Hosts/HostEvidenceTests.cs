@@ -162,7 +162,7 @@ public sealed class HostEvidenceTests
 
     [Fact]
     public void The_test_of_the_mesh_configuration_expects_the_port_that_is_written() =>
-        Assert.Contains($"'ListenPort = {Skep.Hosts.Network.Mesh.Port}'", HostState.Script, StringComparison.Ordinal);
+        Assert.Contains($"'ListenPort = {Skep.Hosts.Network.Mesh.Port}'", HostScript.InspectFaults.Text(), StringComparison.Ordinal);
 
     [Fact]
     public void A_public_port_counts_as_closed_only_if_another_node_has_it_open() => Assert.StartsWith("Port 443 of h2 ",
@@ -197,8 +197,8 @@ public sealed class HostEvidenceTests
         var hosts =
             from node in cluster.Nodes
             let address = $"192.0.2.{node.Name[1..]}"
-            let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}"
-                + $"\ndevices.001=eth0 {address} 1500 mac-{node.Name}\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}")
+            let state = HostState.Parse(new($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}"
+                + $"\ndevices.001=eth0 {address} 1500 mac-{node.Name}\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}"))
             select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, state)
             {
                 DataPort = dataPort,

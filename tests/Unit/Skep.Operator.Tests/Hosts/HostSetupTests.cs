@@ -61,7 +61,7 @@ public sealed class HostSetupTests
     [Fact]
     public void An_existing_mesh_gets_the_watchdog()
     {
-        var facts = HostFacts.Parse($"addresses=192.0.2.1\nmesh-key={new string('a', 44)}\nmesh-watchdog=none");
+        var facts = HostFacts.Parse(new($"addresses=192.0.2.1\nmesh-key={new string('a', 44)}\nmesh-watchdog=none"));
         Assert.Single(Changes<HostChange.InstallMeshWatchdog>(Parse($"wireguard: true\n{OneManager}"), facts, "abc"));
     }
 

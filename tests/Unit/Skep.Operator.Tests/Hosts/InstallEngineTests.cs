@@ -123,7 +123,7 @@ public sealed class InstallEngineTests : IDisposable
         _host.Stub("uname", "echo 6.12");
         _host.Stub("systemctl", "");
         _host.Stub("dnf", $"case $* in *extra-6.12) exit 1 ;; esac\n{Dnf}");
-        var (code, reason) = await RunAsync("", step: "", isInstalled ? HostScripts.StartEngine : HostScripts.InstallEngine);
+        var (code, reason) = await RunAsync("", step: "", isInstalled ? HostScript.StartEngine : HostScript.InstallEngine);
         Assert.Equal(1, code);
         Assert.EndsWith("sudo reboot", reason, StringComparison.Ordinal);
         Assert.EndsWith("dnf upgrade -y -q kernel*\n", _host.Log, StringComparison.Ordinal);
@@ -153,9 +153,9 @@ public sealed class InstallEngineTests : IDisposable
 
     /// <returns>The exit code, and the last line of errors.</returns>
     private async Task<(int Code, string Reason)> RunAsync(
-        string version, string step = "download", string text = HostScripts.InstallEngine, string repository = "")
+        string version, string step = "download", HostScript function = HostScript.InstallEngine, string repository = "")
     {
-        var script = text.Replace("/etc/yum.repos.d", _host.Folder, StringComparison.Ordinal);
+        var script = function.Text().Replace("/etc/yum.repos.d", _host.Folder, StringComparison.Ordinal);
         var (code, reason, _) = await _host.RunAsync(script, version, step, repository);
         return (code, reason);
     }

@@ -89,7 +89,7 @@ public sealed class InstallSkepdTests : IDisposable
     {
         Assert.Equal((0, "", ""), await _host.RunAsync(Pack, $"{SourceTree.Root}/packaging/install"));
         breakHost?.Invoke();
-        var (code, reason, _) = await _host.RunAsync($"exec <sent.tar\n{HostScripts.InstallSkepd}");
+        var (code, reason, _) = await _host.RunAsync($"exec <sent.tar\n{HostScript.InstallSkepd.Text()}");
         return (code, reason);
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Skep.Docker;
 using Skep.Docker.Types;
+using Skep.Hosts;
 using Skep.Hosts.Doctor;
 using Xunit;
 
@@ -39,7 +40,7 @@ public sealed class SharedMountChecksTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "hosts run Linux");
         string[] paths = ["/proc", "/no such folder", "/proc/1"];
         using var shell = Process.Start(
-            new ProcessStartInfo("sh", ["-c", SharedMountChecks.Script, "sh", .. paths]) { RedirectStandardOutput = true })!;
+            new ProcessStartInfo("sh", ["-c", HostScript.FindSharedMounts.Text(), "sh", .. paths]) { RedirectStandardOutput = true })!;
         Assert.Equal([("proc", true), ("missing", false), ("proc", false)],
             SharedMountChecks.Parse("w1", paths, shell.StandardOutput.ReadToEnd())
                 .Select(mount => (mount.FileSystem, mount.IsMountPoint)));
