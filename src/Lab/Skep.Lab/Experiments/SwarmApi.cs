@@ -1,6 +1,4 @@
-using System.Text.Json;
 using Skep.Docker;
-using Skep.Docker.Json;
 
 namespace Skep.Lab.Experiments;
 
