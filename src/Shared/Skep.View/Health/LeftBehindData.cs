@@ -37,8 +37,8 @@ internal static class LeftBehindData
         var places = left.Select(use =>
             $"{use.Target} in the volume {use.Volume} on {(use.Task.Node is [_, ..] node ? node : "a removed node")}");
         var home = left.Find(use => use.Task.Node.Length > 0)?.Task.Node;
-        var back = Remedy.If(home is not null,
-            $"to return to the data on {home ?? ""}, {Run.Update(service.Name, $"--constraint-add {NodeConstraint.OnHost(home ?? "")}")}; ");
+        var pin = $"--constraint-add {NodeConstraint.OnHost(home ?? "")}";
+        var back = Remedy.If(home is not null, $"to return to the data on {home ?? ""}, {Run.Update(service.Name, pin)}; ");
         return new(s_cause, Severity.Warning, Subject.Service(service.Id, service.Name),
             $"{service.Name} has changed nodes, and has left data behind: {string.Join(", ", places.Distinct())}.",
             $"{back}to continue without that data, "
