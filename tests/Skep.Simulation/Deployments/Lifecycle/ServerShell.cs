@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Hosts;
-using Skep.Hosts.Recovery;
 using Skep.Planning.Recovery;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Stacks;
