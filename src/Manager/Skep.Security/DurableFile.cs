@@ -1,6 +1,3 @@
-using System.ComponentModel;
-using System.Runtime.InteropServices;
-
 namespace Skep.Security;
 
 /// <summary>Writes small files that only their owner can read (0600). A file is replaced as a whole: after a crash it has the old content or the new.</summary>
@@ -23,32 +20,6 @@ public static class DurableFile
             file.Flush(flushToDisk: true);
         }
         File.Move(temporary, path, overwrite: true);
-        SyncDirectory(directory);
-    }
-
-    // .NET cannot open directories, so this calls the C library.
-    private static void SyncDirectory(string path)
-    {
-        var descriptor = NativeMethods.Open(path, NativeMethods.ReadOnlyCloseOnExec);
-        var isSynced = descriptor >= 0 && NativeMethods.Fsync(descriptor) == 0;
-        var error = Marshal.GetLastPInvokeError();
-        if (descriptor >= 0)
-            _ = NativeMethods.Close(descriptor);
-        if (!isSynced)
-            throw new IOException($"fsync {path}: {new Win32Exception(error).Message}", error);
-    }
-
-    private static class NativeMethods
-    {
-        public static readonly int ReadOnlyCloseOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000; // O_RDONLY | O_CLOEXEC
-
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        public static extern int Fsync(int descriptor);
-
-        [DllImport("libc", EntryPoint = "close")]
-        public static extern int Close(int descriptor);
+        DirectorySync.Flush(directory);
     }
 }

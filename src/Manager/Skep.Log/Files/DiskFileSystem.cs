@@ -1,6 +1,3 @@
-using System.ComponentModel;
-using System.Runtime.InteropServices;
-
 namespace Skep.Log.Files;
 
 /// <summary>The real disk (Linux). Files get mode 0600, directories 0700.</summary>
@@ -32,22 +29,7 @@ public sealed class DiskFileSystem : IFileSystem
 
     public void Delete(string path) => File.Delete(path);
 
-    public void SyncDirectory(string path)
-    {
-        // .NET cannot open directories, so this calls the C library.
-        var descriptor = NativeMethods.Open(path, NativeMethods.ReadOnlyDirectoryCloseOnExec);
-        if (descriptor < 0)
-            throw Error("open", path);
-        try
-        {
-            if (NativeMethods.Fsync(descriptor) != 0)
-                throw Error("fsync", path);
-        }
-        finally
-        {
-            _ = NativeMethods.Close(descriptor);
-        }
-    }
+    public void SyncDirectory(string path) => DirectorySync.Flush(path);
 
     public IDisposable Lock(string path) => new FileStream(path, new FileStreamOptions
     {
@@ -56,24 +38,4 @@ public sealed class DiskFileSystem : IFileSystem
         Share = FileShare.None, // flock(LOCK_EX); the kernel releases it when the process ends
         UnixCreateMode = OwnerFile,
     });
-
-    private static IOException Error(string call, string path)
-    {
-        var error = Marshal.GetLastPInvokeError();
-        return new IOException($"{call} {path}: {new Win32Exception(error).Message}", error);
-    }
-
-    private static class NativeMethods
-    {
-        public static readonly int ReadOnlyDirectoryCloseOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000; // O_RDONLY | O_CLOEXEC
-
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        public static extern int Fsync(int descriptor);
-
-        [DllImport("libc", EntryPoint = "close")]
-        public static extern int Close(int descriptor);
-    }
 }
