@@ -225,10 +225,6 @@ public sealed partial class MonitorStack(DockerApi api, Action<string> say)
     {
         public static IEnumerable<string> Dashboards => typeof(Files).Assembly.GetManifestResourceNames().Where(name => name.StartsWith("dashboards/", StringComparison.Ordinal));
 
-        public static string Read(string name)
-        {
-            using var reader = new StreamReader(typeof(Files).Assembly.GetManifestResourceStream(name) ?? throw new InvalidOperationException($"{name} is not part of this program"));
-            return reader.ReadToEnd();
-        }
+        public static string Read(string name) => EmbeddedText.Read(typeof(Files), name);
     }
 }

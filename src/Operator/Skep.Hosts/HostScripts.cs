@@ -66,9 +66,5 @@ internal static class HostScripts
         return $"{Expand(home)}{function} \"$@\"";
     }
 
-    public static string Resource(string name)
-    {
-        using var script = new StreamReader(typeof(HostScripts).Assembly.GetManifestResourceStream(name)!);
-        return script.ReadToEnd();
-    }
+    public static string Resource(string name) => EmbeddedText.Read(typeof(HostScripts), name);
 }

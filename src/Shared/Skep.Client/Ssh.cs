@@ -146,7 +146,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <param name="script">What to run.</param>
     /// <param name="arguments">Its $1, $2 and so on.</param>
     /// <param name="unless">A test of the shell: if it succeeds, the user's own rights are enough, such as those of the group docker.</param>
-    private static string AsRoot(string script, IReadOnlyList<string> arguments, string unless = "false")
+    internal static string AsRoot(string script, IReadOnlyList<string> arguments, string unless = "false")
     {
         string Run(string text) => $"sh -c {Quote(text)} sh {string.Join(' ', arguments.Select(Quote))}";
         // On RHEL and its relatives, sudo's secure_path lacks /usr/local/bin, where skepd is installed.

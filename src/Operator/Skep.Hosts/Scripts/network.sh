@@ -55,34 +55,12 @@ install_mesh() {
     install_mesh_watchdog
 }
 
-# wg-quick's unit stays active when its interface is gone, so systemd cannot restart it. A unit that the admin has stopped
-# stays stopped. Lost peers and a changed key or port are restored without a restart, if mesh_is_as_written holds.
+# HostScripts replaces the included file by its text, also in a here-document.
 install_mesh_watchdog() {
     set -e
     umask 022
     cat >$wireguard.watchdog <<'END'
-device=skep0 files=/etc/wireguard/skep0
-while sleep 5; do
-    if address=$(ip -o -4 address show dev $device up 2>/dev/null | awk '{ print $4; exit }' | grep .); then
-        # WireGuard skips the peer with its own key.
-        own=$(wg pubkey <$files.key)
-        live=$(timeout 5 wg show $device dump) || continue
-        echo "$live" | awk -v own="$own" -v self="${address%/*}/32" '
-            NR == 1 { has[$3]; has[self]; if ($2 == own) has[own]; next }
-            NR == FNR { has[$1]; has[$4]; next }
-            $1 ~ /^(ListenPort|PublicKey|AllowedIPs)$/ && !($3 in has) { exit 1 }' - $files.conf ||
-        ! { grep -qsFf /etc/wireguard/skep0.key /etc/wireguard/skep0.conf && grep -qx 'ListenPort = 51377' /etc/wireguard/skep0.conf &&
-    sed '1,/^PrivateKey/d' /etc/wireguard/skep0.conf | sha256sum | grep -qsFf /etc/wireguard/skep0.mark; } || {
-            echo "$device differs from $files.conf: loading that again"
-            flock $files.lock sh -c 'text=$(wg-quick strip $0) && echo "$text" | wg syncconf $0 /dev/stdin' $device
-            sleep 25
-        }
-        ip -4 route show dev $device | grep -q . && continue
-    fi
-    systemctl is-active wg-quick@$device | grep -qxE 'active|failed' || continue
-    echo "$device is down: restarting wg-quick@$device"
-    flock $files.lock systemctl restart wg-quick@$device || sleep 25
-done
+. ./mesh-watchdog.sh
 END
     cat >/etc/systemd/system/$watchdog <<END
 [Unit]

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
 using Skep.Client;
 using Skep.Docker;
@@ -25,7 +24,9 @@ public sealed partial class HostScriptsTests
         { HostScript.InspectFacts, $"echo {HostNetwork.Unloaded})" },
         { HostScript.SocketTakenAt, $"{HostFacts.EngineSocket} -ef {HostFacts.SkepSocket} " },
         { HostScript.SetPeers, $"\ntunnel=wg-quick@{Mesh.Device}\n" },
-        { HostScript.InstallMeshWatchdog, $"'ListenPort = {Mesh.Port}' {Mesh.Files}.conf" },
+        { HostScript.InstallMeshWatchdog, $"\ndevice={Mesh.Device} files={Mesh.Files}\n" },
+        { HostScript.InstallMeshWatchdog, $"'ListenPort = {Mesh.Port}' $files.conf" },
+        { HostScript.InspectFacts, $"'ListenPort = {Mesh.Port}' $wireguard.conf" },
         { HostScript.ReadBackup, $" {BuiltInRegistry.Stack}:/images" },
         { HostScript.RemoveSkep, $" {BuiltInRegistry.SystemImage} " },
         { HostScript.RemoveSkep, $"\"{HostFirewall.UfwMark}\"" },
@@ -79,9 +80,7 @@ public sealed partial class HostScriptsTests
     }
 
     /// <summary>What the host's login shell gets.</summary>
-    private static string CommandLine(HostScript script, params string[] arguments) =>
-        (string)typeof(Ssh).GetMethod("AsRoot", BindingFlags.NonPublic | BindingFlags.Static)!
-            .Invoke(null, [script.Text(), arguments, "false"])!;
+    private static string CommandLine(HostScript script, params string[] arguments) => Ssh.AsRoot(script.Text(), arguments);
 
     [GeneratedRegex(@"^\w+(?=\(\) )", RegexOptions.Multiline)]
     private static partial Regex Definition();
