@@ -6,7 +6,4 @@ public sealed record ServiceImage(string Name, RegistryCredentials? Credentials 
 {
     /// <summary>For the service's placement; null where they are not known.</summary>
     public List<Types.Platform>? Platforms => SystemImage.TagOf(Name) is null ? null : SystemImage.Platforms;
-
-    public bool RunsOn(Types.Node node) => Platforms?.Exists(platform =>
-        platform.OS == node.Description.Platform.OS && platform.Architecture == node.Description.Platform.Architecture) ?? true;
 }

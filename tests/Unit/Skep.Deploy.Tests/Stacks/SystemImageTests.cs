@@ -55,8 +55,8 @@ public sealed class SystemImageTests : IDisposable
     [InlineData("registry.example.com/skep:1", "linux", "armv7l", true)]
     public void The_system_image_runs_only_on_its_platforms(string name, string system, string architecture, bool runs)
     {
-        var node = new Skep.Docker.Types.Node { Description = { Platform = { OS = system, Architecture = architecture } } };
-        Assert.Equal(runs, new ServiceImage(name).RunsOn(node));
+        var platforms = new ServiceImage(name).Platforms;
+        Assert.Equal(runs, platforms?.Exists(platform => platform.OS == system && platform.Architecture == architecture) ?? true);
     }
 
     private SystemImage Find(params string[] folders) =>
