@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Skep.Hosts;
 
 /// <summary>The connection to one of the cluster's managers. Each of them can answer every request.</summary>
@@ -69,12 +67,12 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     /// <inheritdoc cref="ClusterVolumes.RefusalOf"/>
     public async Task<string?> ClusterVolumeRefusalAsync(CancellationToken cancellation)
     {
-        var volumes = (await api.GetAsync("/volumes", cancellation))["Volumes"] as JsonArray ?? [];
+        var volumes = await api.Volumes.ListAsync(cancellation);
         var services = await api.Services.ListAsync(cancellation);
         return ClusterVolumes.RefusalOf(
             from volume in volumes
-            where volume?["ClusterVolume"] is not null
-            select ($"{volume!["Name"]}", $"{volume["ClusterVolume"]!["Spec"]?["Group"]}"),
+            where volume.ClusterVolume is not null
+            select (volume.Name, $"{volume.ClusterVolume!["Spec"]?["Group"]}"),
             from service in services
             from mount in service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []
             where mount.Type == "cluster"

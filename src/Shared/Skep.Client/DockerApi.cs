@@ -76,7 +76,7 @@ public sealed class DockerApi : IDisposable
 
     public VolumeClient Volumes => new(this, "/volumes");
 
-    public ObjectReader<Types.ClusterNamespace> Namespaces => new(this, "/skep/namespaces");
+    public NamespaceClient Namespaces => new(this);
 
     public LogClient Logs => new(this);
 

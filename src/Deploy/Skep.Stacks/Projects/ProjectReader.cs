@@ -41,4 +41,12 @@ public sealed class ProjectReader(DockerApi api, string project)
 }
 
 /// <param name="Kind">network, config or secret.</param>
-public sealed record ProjectObject(string Kind, string Name, string Id);
+public sealed record ProjectObject(string Kind, string Name, string Id)
+{
+    internal Task EnsureDeletedAsync(DockerApi api, CancellationToken cancellation) => Kind switch
+    {
+        "network" => api.Networks.EnsureDeletedAsync(Id, cancellation),
+        "config" => api.Configs.EnsureDeletedAsync(Id, cancellation),
+        _ => api.Secrets.EnsureDeletedAsync(Id, cancellation),
+    };
+}

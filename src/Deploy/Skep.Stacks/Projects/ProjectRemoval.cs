@@ -188,7 +188,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             try
             {
                 await leases.KeepAsync(cancellation);
-                await _api.EnsureDeletedAsync($"/{one.Kind}s/{one.Id}", cancellation);
+                await one.EnsureDeletedAsync(_api, cancellation);
                 return;
             }
             catch (DockerException e) when (e.IsInUse)

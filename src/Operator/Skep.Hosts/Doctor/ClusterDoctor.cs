@@ -139,8 +139,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
     {
         try
         {
-            // Managers of 0.3.0 lack the route.
-            return (await Api!.FindAsync<Types.AdmissionResult>("/skep/admission", cancellation))?.Refusals ?? [];
+            return await Api!.RefusalsAsync(cancellation);
         }
         catch (CommandException e)
         {

@@ -3,14 +3,12 @@ namespace Skep.Hosts.Namespaces;
 /// <summary>Reads and changes the namespaces of a cluster.</summary>
 public sealed class ClusterNamespaces(DockerApi api)
 {
-    private const string Path = "/skep/namespaces";
-
     /// <exception cref="CommandException">The managers know none.</exception>
     public async Task<IReadOnlyList<Types.ClusterNamespace>> ListAsync(CancellationToken cancellation)
     {
         try
         {
-            return await api.ListAsync<Types.ClusterNamespace>(Path, cancellation);
+            return await api.Namespaces.ListAsync(cancellation);
         }
         catch (DockerException e) when (e.Error == DockerError.UnknownRoute)
         {
@@ -24,12 +22,6 @@ public sealed class ClusterNamespaces(DockerApi api)
     public async Task<Types.ClusterNamespace> FindAsync(string name, CancellationToken cancellation) =>
         (await ListAsync(cancellation)).FirstOrDefault(space => space.ID == name) ?? throw new CommandException(
             $"no such namespace: {name}. List them with 'skep namespace ls'");
-
-    public Task CreateAsync(Types.NamespaceSpec spec, CancellationToken cancellation) => api.CreateAsync($"{Path}/create", spec, cancellation);
-
-    public Task UpdateAsync(Types.ClusterNamespace changed, CancellationToken cancellation) => api.SendAsync($"{Path}/{changed.ID}/update?version={changed.Version.Index}", changed.Spec, cancellation);
-
-    public Task RemoveAsync(Types.ClusterNamespace space, CancellationToken cancellation) => api.DeleteAsync($"{Path}/{space.ID}", cancellation);
 
     /// <summary>Begins the move of a node. The managers do the rest.</summary>
     /// <param name="space">Null for the common nodes.</param>
@@ -58,8 +50,9 @@ public sealed class ClusterNamespaces(DockerApi api)
                 continue;
             changes.Add($"{(present is null ? "create" : "update")} namespace {spec.Name}");
             present?.Spec = spec;
-            if (!isDryRun)
-                await (present is null ? CreateAsync(spec, cancellation) : UpdateAsync(present, cancellation));
+            if (isDryRun)
+                continue;
+            await (present is null ? api.Namespaces.CreateAsync(spec, cancellation) : api.Namespaces.UpdateAsync(present, cancellation));
         }
         return changes;
     }

@@ -44,7 +44,7 @@ public sealed class NamespaceOperations(OperationContext context, DockerApi api)
             moves, cancellation);
         if (!Proceed(plan))
             return plan;
-        await _spaces.CreateAsync(spec, cancellation);
+        await api.Namespaces.CreateAsync(spec, cancellation);
         if (nodes.Count > 0)
             await moves.RunAsync(context, Timeout, cancellation);
         context.Report($"Namespace {spec.Name} is ready. To add a user: skep access grant NAME --namespace {spec.Name}");
@@ -56,7 +56,7 @@ public sealed class NamespaceOperations(OperationContext context, DockerApi api)
     {
         var space = await _spaces.FindAsync(name, cancellation);
         change(space.Spec);
-        await _spaces.UpdateAsync(space, cancellation);
+        await api.Namespaces.UpdateAsync(space, cancellation);
         return space;
     }
 
@@ -78,7 +78,7 @@ public sealed class NamespaceOperations(OperationContext context, DockerApi api)
         if (goal is { Spec.OwnNodes: false })
         {
             goal.Spec.OwnNodes = true;
-            await _spaces.UpdateAsync(goal, cancellation);
+            await api.Namespaces.UpdateAsync(goal, cancellation);
         }
         await moves.RunAsync(context, Timeout, cancellation);
         return plan;
@@ -98,7 +98,7 @@ public sealed class NamespaceOperations(OperationContext context, DockerApi api)
         var plan = new NamespacePlan($"remove  namespace {space.ID}", losses, []);
         if (!Proceed(plan))
             return plan;
-        await _spaces.RemoveAsync(space, cancellation);
+        await api.Namespaces.DeleteAsync(space.ID, cancellation);
         context.Report($"Namespace {space.ID} is removed.");
         return plan;
     }
