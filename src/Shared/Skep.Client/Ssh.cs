@@ -148,10 +148,11 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <param name="unless">A test of the shell: if it succeeds, the user's own rights are enough, such as those of the group docker.</param>
     internal static string AsRoot(string script, IReadOnlyList<string> arguments, string unless = "false")
     {
-        string Run(string text) => $"sh -c {Quote(text)} sh {string.Join(' ', arguments.Select(Quote))}";
         // On RHEL and its relatives, sudo's secure_path lacks /usr/local/bin, where skepd is installed.
-        var withSudo = Run($"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH\n{script}");
-        return $"sh -c {Quote($"if [ \"$(id -u)\" = 0 ] || {unless}; then exec {Run(script)}; else exec sudo -n {withSudo}; fi")}";
+        const string WithSudo = """sudo -n sh -c "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:\$PATH; $script" """;
+        var start = $"""script=$1; shift; if [ "$(id -u)" = 0 ] || {unless}; then exec sh -c "$script" sh "$@"; fi; """
+            + $"""exec {WithSudo} sh "$@" """;
+        return $"sh -c {Quote(start)} sh {string.Join(' ', arguments.Prepend(script).Select(Quote))}";
     }
 
     internal static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";

@@ -20,17 +20,17 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
 
     private const int MostBytes = 1 << 20;
 
-    /// <summary>How Skep.Client begins when it asks whether it has the rights for a script, and what stands before the script. Here everybody is root.</summary>
+    /// <summary>How Skep.Client asks whether it has the rights for a script. Here everybody is root.</summary>
     private const string AsRoot = """if [ "$(id -u)" = 0 ]""";
-    private const string Then = "; then exec ";
 
     public async Task RunAsync(string line)
     {
-        // A script comes as: sh -c 'if …; then exec sh -c SCRIPT sh ARGUMENTS; else …'
-        var words = Words(line);
-        if (words is ["sh", "-c", var outer] && outer.StartsWith(AsRoot, StringComparison.Ordinal))
-            words = Words(outer[(outer.IndexOf(Then, StringComparison.Ordinal) + Then.Length)..]);
-        var (script, arguments) = words is ["sh", "-c", var inner, "sh", .. var rest] ? (inner, rest) : (line, []);
+        var (script, arguments) = Words(line) switch
+        {
+            ["sh", "-c", var start, "sh", var text, .. var rest] when start.Contains(AsRoot, StringComparison.Ordinal) => (text, rest),
+            ["sh", "-c", var text, "sh", .. var rest] => (text, rest),
+            _ => (line, []),
+        };
         try
         {
             await RunAsync(script, arguments);

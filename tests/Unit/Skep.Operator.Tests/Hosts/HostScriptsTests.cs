@@ -40,10 +40,13 @@ public sealed partial class HostScriptsTests
     public void Scripts_agree_with_the_constants_of_the_code(HostScript script, string text) =>
         Assert.Contains(text, script.Text(), StringComparison.Ordinal);
 
-    /// <summary>Linux limits one argument to 128 KiB, and the script's own arguments need room too.</summary>
+    /// <summary>Linux limits one argument to 128 KiB, and the host's shell gets the whole line as one.</summary>
     [Fact]
-    public void Each_script_exists_and_fits_on_a_command_line() =>
-        Assert.All(Enum.GetValues<HostScript>(), script => Assert.InRange(CommandLine(script).Length, 1, 96 << 10));
+    public void Each_script_exists_and_fits_on_a_command_line_with_a_thousand_anonymous_volumes()
+    {
+        var volumes = Enumerable.Repeat(new string('0', 64), 1000).ToArray();
+        Assert.All(Enum.GetValues<HostScript>(), script => Assert.InRange(CommandLine(script, volumes).Length, 1, (128 << 10) - 1));
+    }
 
     [Fact]
     public void Each_script_is_run_by_the_code()
