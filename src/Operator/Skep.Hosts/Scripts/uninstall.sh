@@ -72,7 +72,7 @@ stop_manager() {
         cp -a "$root/swarm" "$1/" || failed=true
         systemctl start docker
         [ -z "$failed" ] || exit
-        engine swarm leave --force >/dev/null
+        must "its engine cannot leave the cluster" engine swarm leave --force
         echo "$1"
     fi
     systemctl disable --now --quiet skepd.service 2>/dev/null || true
@@ -92,7 +92,7 @@ remove_skep() {
     if [ "$(engine info --format '{{.Swarm.LocalNodeState}}' 2>/dev/null || echo inactive)" != inactive ]; then
         # Leaving would kill them.
         engine ps -q --filter label=$task | xargs -r $docker stop >/dev/null || true
-        engine swarm leave --force >/dev/null
+        must "its engine cannot leave the cluster" engine swarm leave --force
     fi
     for label in $task $holder; do
         engine ps -aq --filter label=$label 2>/dev/null | xargs -r $docker rm -f >/dev/null
