@@ -93,7 +93,12 @@ public sealed class PauseRecovery(VolumeContext context)
             await _places.FinishAsync(service.ID);
 
         var place = home is null ? "" : $" on {home.Hostname}";
-        return target is null ? $"{names} can run{place} as before" : $"{names} already had its data{place}, and stays there";
+        if (target is not null)
+            return $"{names} already had its data{place}, and stays there";
+        // Nothing tells whether a restore in place has swapped the data, so this does not say which data they have.
+        var outcomes = stopped.GroupBy(one => one.Note.Replicas > 0, one => one.Service.Spec.Name)
+            .Select(group => string.Join(", ", group) + (group.Key ? $" can run{place} again" : $" stays stopped{place}"));
+        return string.Join(". ", outcomes.DefaultIfEmpty("no service was left paused"));
     }
 
     internal static bool IsPinnedElsewhere(Types.Service service, VolumeRecord home) =>

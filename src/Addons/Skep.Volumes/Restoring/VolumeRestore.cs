@@ -41,7 +41,7 @@ public sealed class VolumeRestore(VolumeContext context)
     /// <exception cref="CommandException">It has failed. The message says what the services do.</exception>
     public async Task<RestoreResult> RunAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
     {
-        await using var command = new VolumeCommand(context, Activity);
+        await using var command = new VolumeCommand(context, Rollback is null ? Activity : "skep rollback");
         await command.BeginAsync([.. plans.Select(plan => plan.Place)], cancellation);
         return await RunAsync(command, plans);
     }

@@ -18,7 +18,7 @@ internal static class DataNotes
         .. from step in plan.Services
            where step.IsChange && (DueJobs.DataReleaseOf(step.Present?.Spec) ?? DueJobs.DataReleaseOf(step.Spec)) is not null
            select new Finding(
-               $"services.{step.Wanted.Key}", $"{step.Name} runs again, on the restored data", IsRefusal: false),
+               $"services.{step.Wanted.Key}", $"{step.Name} runs again, because its data may have been replaced", IsRefusal: false),
     ];
 
     /// <summary>Any other release could start on the restored data.</summary>

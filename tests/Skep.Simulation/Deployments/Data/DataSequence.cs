@@ -161,7 +161,12 @@ internal sealed class DataSequence
         _shop.NeededWrites = killedAfter > 0 ? [] : _shop.Data is null ? ["nothing"] : before;
         var attempt = await _user.TryAsync(command, killedAfter, isCtrlC: _random.Next(2) == 0);
         _shop.NeededWrites = [];
-        if (attempt.Outcome != Outcome.Failed || attempt.Error.Contains("Repeat the command", StringComparison.Ordinal))
+        bool Says(string text) => attempt.Error.Contains(text, StringComparison.Ordinal);
+        static bool IsInvitation(string sentence) =>
+            sentence.Contains("app_db", StringComparison.Ordinal) && sentence.Contains(" can run ", StringComparison.Ordinal);
+        if (Says("the services stay stopped") && attempt.Error.Split(". ").Any(IsInvitation))
+            Violate(Invariant.CurrentWrites, $"the error invites a start of the stopped services: {attempt.Error}");
+        if (attempt.Outcome != Outcome.Failed || Says("Repeat the command"))
             return;
         await _loop.Delay(TimeSpan.FromSeconds(30));
         if (_shop.Data is not { } now || _shop.Running("web") is null || before.Except(now.Writes).Any())
