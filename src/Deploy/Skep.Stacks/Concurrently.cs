@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Skep.Work;
 
 namespace Skep.Stacks;
 

@@ -99,7 +99,7 @@ public sealed class StackObjects(DockerApi api, string stack)
                 await api.Networks.DeleteAsync(id, cancellation);
                 return;
             }
-            catch (CommandException) when (tries < Tries)
+            catch (DockerException e) when (e.IsInUse && tries < Tries)
             {
                 await Task.Delay(Pause, cancellation);
             }

@@ -4,8 +4,8 @@ using Skep.Stacks.Records;
 namespace Skep.Stacks;
 
 /// <summary>
-/// Waits for tasks. The Docker API has no events for them, so this polls. It keeps the command's leases, and outlasts a
-/// manager's restart. The caller judges what each poll shows.
+/// Waits for tasks. The Docker API has no events for them, so this polls. It keeps the command's leases. The caller
+/// judges what each poll shows.
 /// </summary>
 /// <param name="timeout">Null for none.</param>
 public sealed class TaskWait(DeployContext context, TimeSpan? timeout, Leases? leases = null)
@@ -21,9 +21,6 @@ public sealed class TaskWait(DeployContext context, TimeSpan? timeout, Leases? l
 
     public TimeSpan Interval { get; set; } = Poller.DefaultInterval;
 
-    /// <summary>How long the managers may fail to answer before the wait fails.</summary>
-    public TimeSpan OutageTimeout { get; init; } = ReadRetry.DefaultTimeout;
-
     public TimeSpan Elapsed => context.Clock.GetElapsedTime(_began);
 
     public bool HasTimedOut => Elapsed > timeout;
@@ -38,7 +35,6 @@ public sealed class TaskWait(DeployContext context, TimeSpan? timeout, Leases? l
     /// <summary>The same for a caller that needs other tasks, or their services and nodes too.</summary>
     public async Task<T> NextAsync<T>(Func<Task<T>> read, CancellationToken cancellation)
     {
-        context.Api.RetryReads(new(context.Clock, context.Progress.Waiting) { Timeout = OutageTimeout });
         if (_hasPolled)
             await (leases?.PauseAsync(Interval, cancellation) ?? Task.Delay(Interval, context.Clock, cancellation));
         _hasPolled = true;

@@ -38,7 +38,7 @@ internal sealed class TeamDashboard : IAsyncDisposable
         // The API keeps the permit, as it does for the docker command.
         (IClusterView View, IUsageView Usage, IClusterApi Cluster) Open(Permit permit)
         {
-            var api = DockerApi.Connect(SocketOf(dataDir).ToString(), permit: permit);
+            var api = DockerApi.Connect(SocketOf(dataDir).ToString(), permit: permit, retry: RetryPolicy.NoWait);
             var view = new SkepView(api);
             var usage = new AgentUsage(api, view, TimeProvider.System);
             _opened.AddRange(usage, api);

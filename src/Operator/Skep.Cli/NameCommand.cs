@@ -32,7 +32,7 @@ internal static class NameCommand
               skep cluster name
             """) { name, colour, json }.Does(async (arguments, cancellation) =>
         {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             if (arguments.GetValue(name) is { } text)
                 await ClusterSettings.SetNameAsync(api, text, arguments.GetValue(colour) ?? "", cancellation);
             else if (arguments.GetValue(colour) is not null)

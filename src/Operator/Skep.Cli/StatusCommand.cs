@@ -58,7 +58,7 @@ internal static class StatusCommand
             }
             if (awaited is not null)
                 throw new CommandException("--wait needs a selected machine template: skep machine template use NAME");
-            using var api = DockerApi.Connect(address);
+            using var api = DockerApi.Connect(address, retry: RetryPolicy.NoWait);
             var result = arguments.GetValue(project) is [_, ..] name
                 ? new StatusResult.OfProject(name)
                 : await StatusOperation.RunAsync(arguments.Context(), api, cancellation);

@@ -26,7 +26,7 @@ internal static class WhyCommand
               skep why shop_db.1
             """) { service, json }.Does(async (arguments, cancellation) =>
         {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var reasons = await ExplainAsync(api, new(arguments.Context(), api, new()), arguments.GetValue(service)!, cancellation);
             if (arguments.GetValue(json))
                 Console.WriteLine(JsonSerializer.Serialize(reasons, ViewJson.Default.IReadOnlyListProblem));

@@ -27,7 +27,7 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
             try
             {
                 await link.NodesAsync(cancellation);
-                return (link, swarm.ClusterId);
+                return (link.WithOthers(managers.Select(manager => manager.Target), spec, ssh), swarm.ClusterId);
             }
             catch (CommandException) when (target != managers[^1].Target)
             {
@@ -48,7 +48,7 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
             try
             {
                 if ((await link.Api.Swarm.GetAsync(cancellation)).ID == spec.ClusterId)
-                    return link;
+                    return link.WithOthers(await link.OtherManagersAsync(spec, cancellation), spec, ssh);
             }
             catch (CommandException e)
             {
@@ -95,4 +95,18 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     public Task RemoveAsync(string nodeId, CancellationToken cancellation) => api.Nodes.ForceRemoveAsync(nodeId, cancellation);
 
     public void Dispose() => api.Dispose();
+
+    /// <summary>A host of the file may be in another cluster, so this one must list it.</summary>
+    private async Task<IEnumerable<SshTarget>> OtherManagersAsync(ClusterSpec spec, CancellationToken cancellation)
+    {
+        var nodes = (await api.Nodes.ListAsync(cancellation, Filter.Managers)).Select(NodeFacts.From).ToList();
+        return spec.Managers.Select(manager => manager.Target).Where(target => nodes.Exists(node => node.Host == $"{target}"));
+    }
+
+    /// <summary>The result fails over to the other managers, and takes over this link's connection.</summary>
+    private ManagerLink WithOthers(IEnumerable<SshTarget> managers, ClusterSpec spec, ISsh ssh)
+    {
+        var others = managers.Where(other => other != host).Select(other => ssh.Connect(other, spec.ManagerSocket));
+        return new(DockerApi.ConnectToAny([api, .. others], ssh.Retry), host);
+    }
 }

@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Skep.Client.Objects;
+using Skep.Client.Transport;
 using Skep.Docker.Access;
 using Skep.Docker.Json;
 
@@ -18,6 +18,7 @@ public delegate void PartWriter(ReadOnlySpan<byte> part);
 /// The swarm's objects have typed clients, such as <see cref="Services"/>. The methods that take a path are for the
 /// other endpoints; paths have no version, which is negotiated. A request fails with a <see cref="DockerException"/> if
 /// the API refuses it, and with a <see cref="DockerConnectionException"/> or <see cref="SshException"/> without an answer.
+/// Before that, it is repeated as far as its <see cref="RetryPolicy"/> allows.
 /// </remarks>
 public sealed class DockerApi : IDisposable
 {
@@ -29,28 +30,20 @@ public sealed class DockerApi : IDisposable
     /// <summary>Each connection over ssh is a session of its own there, and sshd allows ten (MaxSessions).</summary>
     private const int MostSessions = 8;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
-    /// <summary>Stands in requests whose way is not known by a name.</summary>
-    private static readonly Uri Local = new("http://docker");
-
-    private readonly HttpClient _client;
-    private readonly HttpClient _uploads;
-    private readonly string _host;
-    private readonly Ssh? _ssh;
-    private readonly AsyncLocal<ReadRetry?> _retry = new();
-    private Func<DockerEndpoint>? _endpoint;
+    private readonly ApiConnection _connection;
+    private readonly RetryPolicy _policy;
+    private readonly Retries _retries;
+    private readonly ApiWriter _writer;
+    private readonly IDisposable?[] _owned;
+    private Func<DockerEndpoint?>? _endpoint;
     private Types.SystemVersion? _pinnedVersion;
     private Types.SystemVersion? _lastVersion;
 
-    private DockerApi(HttpMessageHandler connections, string host, Uri? address = null, Ssh? ssh = null,
-        Dictionary<string, string>? headers = null, TimeSpan? timeout = null)
+    private DockerApi(ApiConnection connection, RetryPolicy policy, IDisposable?[] owned, Retries? retries = null)
     {
-        var handler = new VersionNegotiation(headers is { Count: > 0 } ? new CallerHeaders(headers, connections) : connections);
-        _client = new HttpClient(handler) { BaseAddress = address ?? Local, Timeout = timeout ?? Timeout };
-        _uploads = new HttpClient(handler, disposeHandler: false) { BaseAddress = _client.BaseAddress, Timeout = System.Threading.Timeout.InfiniteTimeSpan };
-        _host = host;
-        _ssh = ssh;
+        (_connection, _policy, _owned) = (connection, policy, owned);
+        _retries = retries ?? new(policy, connection);
+        _writer = new(connection, _retries);
     }
 
     /// <summary>Where requests go now, whatever the Docker context says meanwhile; null for a connection without an address.</summary>
@@ -90,8 +83,10 @@ public sealed class DockerApi : IDisposable
     /// <param name="connections">The connections for an ssh:// address, which the caller disposes; null to open new ones.</param>
     /// <param name="permit">What an admin limits this connection to; null for what the user's settings say.</param>
     /// <param name="space">The namespace that an admin works in: empty for none, and null for what the user's settings say.</param>
+    /// <param name="retry">Null for <see cref="RetryPolicy.Default"/>.</param>
     /// <exception cref="CommandException">The address has an unknown form.</exception>
-    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null, string? space = null)
+    public static DockerApi Connect(
+        string? host, Ssh? connections = null, Permit? permit = null, string? space = null, RetryPolicy? retry = null)
     {
         var headers = permit is null ? CallerHeaders.OfUser() : CallerHeaders.Of(permit);
         if (space is "")
@@ -101,57 +96,76 @@ public sealed class DockerApi : IDisposable
         var endpoint = DockerEndpoint.Find(host);
         var managers = endpoint.Managers();
         var ssh = connections ?? (managers.Any(manager => manager.StartsWith("ssh://", StringComparison.Ordinal)) ? new Ssh() : null);
-        var own = connections is null ? ssh : null;
-        if (managers.Count == 1)
-        {
-            var (address, handler) = ConnectionsTo(endpoint, ssh);
-            return new DockerApi(handler, endpoint.Address, address, own, headers) { _endpoint = () => endpoint };
-        }
         var endpoints = managers.Select(manager => endpoint with { Address = manager }).ToList();
-        var any = new AnyManager([.. endpoints.Select(one => ConnectionsTo(one, ssh))], (former, found) =>
-        {
-            Console.Error.WriteLine(
-                $"skep: {managers[former]} is not responding as a manager, or reaches no leader. "
-                + $"Switched skep and docker to {managers[found]}");
-            endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
-        }, TimeProvider.System);
-        return new DockerApi(any, endpoint.Address, ssh: own, headers: headers) { _endpoint = () => endpoints[any.Current] };
-    }
+        retry ??= RetryPolicy.Default;
+        var handlers = endpoints.ConvertAll(one => ManagerHandler.To(one, ssh));
+        var connection = new ApiConnection(handlers, managers, headers, retry.Clock, Switch);
+        return new(connection, retry, [connection, connections is null ? ssh : null]) { _endpoint = () => endpoints[connection.Current] };
 
-    /// <summary>Where requests to an endpoint go, and the connections that lead there.</summary>
-    private static (Uri Address, HttpMessageHandler Connections) ConnectionsTo(DockerEndpoint endpoint, Ssh? ssh)
-    {
-        var (address, tls) = endpoint;
-        var parts = address.Split("://", 2);
-        switch (parts[0])
+        void Switch(int former, int found)
         {
-            case "unix" when parts.Length == 2:
-                return (Local, Over(cancellation => SocketStream.OpenAsync(new UnixDomainSocketEndPoint(parts[1]), cancellation)));
-            case "tcp" when Uri.TryCreate($"{(tls is null ? "http" : "https")}://{parts[1]}", UriKind.Absolute, out var uri):
-                return (uri, tls is null ? new SocketsHttpHandler() : DockerTls.Handler(tls, endpoint.TrustsAnybody));
-            case "ssh" when parts.Length == 2:
-                var path = parts[1].IndexOf('/', StringComparison.Ordinal);
-                var target = SshTarget.Parse(path < 0 ? parts[1] : parts[1][..path]);
-                return (Local, Over(_ => ValueTask.FromResult(path < 0 ? ssh!.OpenDocker(target) : ssh!.OpenSocket(target, parts[1][path..]))));
-            default:
-                throw new CommandException(
-                    $"invalid Docker host '{address}': use unix://PATH, tcp://HOST:PORT or ssh://USER@HOST with -H or "
-                    + "DOCKER_HOST");
+            retry.Report($"{managers[former]} is not responding as a manager, or reaches no leader. "
+                + $"Switched {(endpoint.Context is null ? "" : "skep and docker ")}to {managers[found]}");
+            if (endpoint.Context is not null)
+                endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
         }
     }
 
-    /// <summary>The API behind a unix socket of another host.</summary>
-    public static DockerApi Connect(Ssh ssh, SshTarget target, string socket) => new(Over(_ => ValueTask.FromResult(ssh.OpenSocket(target, socket)), MostSessions), $"{target}:{socket}");
+    /// <summary>The API behind a unix socket of another host. It does not wait for that host, whose state is the question.</summary>
+    public static DockerApi Connect(Ssh ssh, SshTarget target, string socket)
+    {
+        var handler = ManagerHandler.Over(_ => ValueTask.FromResult(ssh.OpenSocket(target, socket)), MostSessions);
+        var connection = new ApiConnection([handler], [$"{target}:{socket}"], [], TimeProvider.System, (_, _) => { });
+        return new(connection, RetryPolicy.NoWait, [connection]);
+    }
 
-    /// <summary>The API behind a handler, such as a manager in a simulation.</summary>
-    /// <remarks>Timeouts are left to the handler, because a simulation must not depend on the real clock.</remarks>
+    /// <summary>The API behind a handler, such as a manager in a simulation. Timeouts are left to the handler.</summary>
     /// <param name="name">Stands for it in messages.</param>
-    public static DockerApi Connect(HttpMessageHandler handler, string name) =>
-        new(handler, name, timeout: System.Threading.Timeout.InfiniteTimeSpan);
+    /// <param name="retry">Null for <see cref="RetryPolicy.NoWait"/>.</param>
+    public static DockerApi Connect(HttpMessageHandler handler, string name, RetryPolicy? retry = null)
+    {
+        retry ??= RetryPolicy.NoWait;
+        var connection = new ApiConnection([new(ManagerHandler.Local, handler)], [name], [], retry.Clock, (_, _) => { })
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
+        return new(connection, retry, [connection]);
+    }
 
-    /// <summary>Applies to the reads of the calling async method, and of all that it calls. Writes are never repeated.</summary>
-    /// <param name="retry">Null for none.</param>
-    public void RetryReads(ReadRetry? retry) => _retry.Value = retry;
+    /// <summary>Joins connections to single managers of one cluster into one that fails over. It disposes them.</summary>
+    public static DockerApi ConnectToAny(IReadOnlyList<DockerApi> managers, RetryPolicy retry)
+    {
+        ArgumentNullException.ThrowIfNull(retry);
+        var connection = ApiConnection.ToAny([.. managers.Select(manager => manager._connection)], retry.Clock);
+        return new(connection, retry, [.. managers]);
+    }
+
+    /// <summary>Stays with the manager that is in use now, for several calls to its engine. It ends with this connection.</summary>
+    public DockerApi OnThisManager()
+    {
+        var (connection, endpoint) = (_connection.ToCurrentManager(), Endpoint);
+        return new(connection, _policy with { Timeout = TimeSpan.Zero }, []) { _endpoint = () => endpoint };
+    }
+
+    /// <summary>The same connection, but its writes do not depend on the leases that this one holds.</summary>
+    public DockerApi WithoutLeases() => new(_connection, _policy, [], _retries) { _endpoint = _endpoint };
+
+    /// <summary>Until <see cref="Drop"/>, each write to the cluster carries the lease's token, and fails if the lease is lost.</summary>
+    public void Hold(IHeldLease lease) => _writer.Hold(lease);
+
+    public void Drop(IHeldLease lease) => _writer.Drop(lease);
+
+    /// <summary>Repeats idempotent work of several requests, such as a push, while it fails in an outage.</summary>
+    /// <param name="timeout">For work that must outlast a longer outage than the connection's policy allows.</param>
+    public Task<T> RetryAsync<T>(Func<Task<T>> work, CancellationToken cancellation, TimeSpan? timeout = null) =>
+        (timeout is { } own ? new(_policy with { Timeout = own }, _connection) : _retries).RunAsync(work, _ => true, cancellation);
+
+    /// <inheritdoc cref="RetryAsync{T}"/>
+    public Task RetryAsync(Func<Task> work, CancellationToken cancellation, TimeSpan? timeout = null) => RetryAsync(async () =>
+    {
+        await work();
+        return true;
+    }, cancellation, timeout);
 
     public Task<Types.SystemInfo> InfoAsync(CancellationToken cancellation) =>
         ReadAsync<Types.SystemInfo>("/info", cancellation);
@@ -219,7 +233,7 @@ public sealed class DockerApi : IDisposable
     /// <summary>Reads an answer of another form.</summary>
     public async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> form, CancellationToken cancellation) =>
         await ReadAsync(path, (answer, limit) => answer.ReadFromJsonAsync(form, limit), cancellation) ?? throw new CommandException(
-            $"{_host} returned an empty response for {path}");
+            $"{_connection.Host} returned an empty response for {path}");
 
     /// <summary>Reads an answer as it is.</summary>
     public Task<byte[]> ReadBytesAsync(string path, CancellationToken cancellation) => ReadAsync(path, (answer, limit) => answer.ReadAsByteArrayAsync(limit), cancellation);
@@ -248,21 +262,30 @@ public sealed class DockerApi : IDisposable
     /// <exception cref="CommandException">The registry cannot be reached, or does not have the tag.</exception>
     public async Task<string> ResolveImageAsync(string image, RegistryCredentials? credentials, CancellationToken cancellation)
     {
-        var answer = Parse<JsonNode>(
-            await CallAsync(HttpMethod.Get, $"/distribution/{image}/json", body: null, cancellation, HeaderOf(credentials)));
+        var call = new ApiCall(HttpMethod.Get, $"/distribution/{image}/json") { Header = HeaderOf(credentials) };
+        var answer = Parse<JsonNode>(await ReadAsync(call, (body, limit) => body.ReadAsStringAsync(limit), cancellation));
         return (string?)(answer as JsonObject)?["Descriptor"]?["digest"]
-            ?? throw new CommandException($"{_host} returned no digest");
+            ?? throw new CommandException($"{_connection.Host} returned no digest");
     }
 
     /// <summary>Creates an object, and returns its id.</summary>
+    /// <param name="findId">After a lost answer, finds the object; null if this write has not created it.</param>
     public async Task<string> CreateAsync<T>(
-        string path, T body, CancellationToken cancellation, (string Name, string Value)? header = null)
+        string path, T body, CancellationToken cancellation, (string Name, string Value)? header = null, Func<Task<string?>>? findId = null)
     {
-        var json = JsonSerializer.Serialize(body, GoJson.TypeOf<T>());
-        var answer = await CallAsync(HttpMethod.Post, path, json, cancellation, header);
+        var call = new ApiCall(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>())) { Header = header };
+        async Task<string?> FindAnswerAsync() => await findId() is { } found ? new JsonObject { ["ID"] = found }.ToJsonString() : null;
+        var answer = await _writer.SendAsync(call, findId is null ? null : FindAnswerAsync, cancellation);
         return Parse<Types.IdResponse>(answer)?.ID is { Length: > 0 } id ? id : throw new CommandException(
-            $"{_host} returned no ID for {path}");
+            $"{_connection.Host} returned no ID for {path}");
     }
+
+    /// <summary>Sends an update that names the object's version.</summary>
+    /// <param name="isDone">After a lost answer, reads whether the update has taken effect.</param>
+    internal Task ReplaceAsync(
+        string path, JsonNode spec, Func<Task<bool>> isDone, CancellationToken cancellation, (string Name, string Value)? header = null) =>
+        _writer.SendAsync(
+            new(HttpMethod.Post, path, spec.ToJsonString()) { Header = header }, async () => await isDone() ? "" : null, cancellation);
 
     /// <summary>Changes the settings of an object. Those that skep does not know stay. If somebody else changes it at the same moment, both changes are made.</summary>
     /// <param name="path">The object, such as /nodes/ID or /swarm.</param>
@@ -274,10 +297,18 @@ public sealed class DockerApi : IDisposable
         {
             var found = await GetAsync(path, cancellation);
             var spec = found["Spec"]!;
+            var before = spec.DeepClone();
             GoDocument.Edit(spec, change);
+            async Task<bool> IsDoneAsync()
+            {
+                var (made, now) = (new SpecChange(before, spec), (await GetAsync(path, cancellation))["Spec"]);
+                // The change may be an increment, which must not be made twice.
+                return made.IsIn(now) || (made.IsAbsentFrom(now) ? false : throw new CommandException(
+                    $"cannot tell whether {path} was updated: its manager did not answer, and somebody has changed the same settings"));
+            }
             try
             {
-                await PostAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", spec, cancellation, header);
+                await ReplaceAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", spec, IsDoneAsync, cancellation, header);
                 return;
             }
             catch (DockerException e) when (tries < MostTries && e.Error == DockerError.OutOfSequence)
@@ -320,7 +351,7 @@ public sealed class DockerApi : IDisposable
             var buffer = new byte[1 << 20];
             while (true)
             {
-                silence.CancelAfter(_client.Timeout);
+                silence.CancelAfter(_connection.Timeout);
                 var read = await body.ReadAsync(buffer, silence.Token);
                 if (read == 0)
                     return;
@@ -329,56 +360,31 @@ public sealed class DockerApi : IDisposable
         }
         catch (HttpIOException e)
         {
-            throw new CommandException($"the response from {_host} was cut short ({e.Message}): try again");
+            throw new CommandException($"the response from {_connection.Host} was cut short ({e.Message}): try again");
         }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
-            throw NoAnswer(e);
+            throw _connection.NoAnswer(e);
         }
     }
 
     /// <summary>Opens an answer that may go on for ever. Only its beginning has a time limit.</summary>
     /// <param name="body">What is posted; null for a GET.</param>
-    public async Task<Stream> FollowAsync(string path, CancellationToken cancellation, JsonNode? body = null)
+    public Task<Stream> FollowAsync(string path, CancellationToken cancellation, JsonNode? body = null)
     {
-        using var request = RequestOf(body is null ? HttpMethod.Get : HttpMethod.Post, path, body?.ToJsonString());
-        var answer = await AnswerAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
-        return await answer.ReadAsStreamAsync(cancellation);
+        var call = new ApiCall(body is null ? HttpMethod.Get : HttpMethod.Post, path, body?.ToJsonString());
+        return _retries.RunAsync(
+            () => _connection.SendAsync(call, (answer, limit) => answer.ReadAsStreamAsync(limit), cancellation),
+            _ => call is { IsIdempotent: true, IsForOneHost: false }, cancellation);
     }
 
     /// <summary>Opens a connection in both directions, such as that to a container's standard streams.</summary>
-    public async Task<Stream> AttachAsync(string path, CancellationToken cancellation, JsonNode? body = null)
-    {
-        try
-        {
-            using var request = RequestOf(HttpMethod.Post, path, body?.ToJsonString());
-            request.Headers.Connection.Add("Upgrade");
-            request.Headers.Upgrade.Add(new("tcp"));
-            var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
-            if (answer.StatusCode == System.Net.HttpStatusCode.SwitchingProtocols)
-                return await answer.Content.ReadAsStreamAsync(cancellation);
-            using (answer)
-                throw Refusal(answer, await answer.Content.ReadAsStringAsync(cancellation));
-        }
-        catch (HttpRequestException e)
-        {
-            throw NoAnswer(e);
-        }
-    }
+    public Task<Stream> AttachAsync(string path, CancellationToken cancellation, JsonNode? body = null) =>
+        _connection.AttachAsync(new(HttpMethod.Post, path, body?.ToJsonString()), cancellation);
 
-    /// <summary>Sends any request without a time limit, and returns the answer whatever its status.</summary>
-    public async Task<HttpResponseMessage> ForwardAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation)
-    {
-        try
-        {
-            using var request = new HttpRequestMessage(method, path) { Content = body };
-            return await _uploads.SendAsync(request, cancellation);
-        }
-        catch (HttpRequestException e)
-        {
-            throw NoAnswer(e);
-        }
-    }
+    /// <summary>Sends any request once, without a time limit, and returns the answer whatever its status.</summary>
+    public Task<HttpResponseMessage> ForwardAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation) =>
+        _connection.ForwardAsync(method, path, body, cancellation);
 
     /// <summary>This connection's role and namespace. Stock managers and those of 0.2.0 do not say them, so there it is an admin's.</summary>
     public async Task<Permit> PermitAsync(CancellationToken cancellation) =>
@@ -408,10 +414,10 @@ public sealed class DockerApi : IDisposable
     {
         try
         {
-            await FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
+            await RetryAsync(() => FindAsync<Types.IdResponse>("/exec/none/json", cancellation), cancellation);
             return true;
         }
-        catch (DockerException)
+        catch (DockerException e) when (!RetryPolicy.IsOutage(e))
         {
             return false;
         }
@@ -420,113 +426,32 @@ public sealed class DockerApi : IDisposable
     /// <summary>The namespace in which this connection lives; empty for the whole cluster.</summary>
     public async Task<string> NamespaceAsync(CancellationToken cancellation) => (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Namespace") ?? "";
 
+    public DockerException Refusal(HttpResponseMessage answer, string text) => _connection.Refusal(answer, text);
+
     public void Dispose()
     {
-        _uploads.Dispose();
-        _client.Dispose();
-        _ssh?.Dispose();
+        foreach (var owned in _owned)
+            owned?.Dispose();
     }
 
     internal static (string Name, string Value)? HeaderOf(RegistryCredentials? credentials) =>
         credentials is null ? null : ("X-Registry-Auth", credentials.Header);
 
+    private static T? Parse<T>(string text)
+        where T : class => ApiConnection.Parse<T>(text);
+
     private Task<T> ReadAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
-        _retry.Value?.RunAsync(() => ReadOnceAsync(path, read, cancellation), cancellation) ?? ReadOnceAsync(path, read, cancellation);
+        ReadAsync(new ApiCall(HttpMethod.Get, path), read, cancellation);
 
-    private async Task<T> ReadOnceAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(_client.Timeout);
-        try
+    private Task<T> ReadAsync<T>(ApiCall call, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
+        _retries.RunAsync(() => _connection.SendAsync(call, async (answer, limit) =>
         {
-            using var request = RequestOf(HttpMethod.Get, path, json: null);
-            using var answer = await AnswerAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            return await read(answer, limit.Token);
-        }
-        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException && !cancellation.IsCancellationRequested)
-        {
-            throw NoAnswer(e);
-        }
-    }
-
-    private static HttpRequestMessage RequestOf(HttpMethod method, string path, string? json) =>
-        new(method, path) { Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json") };
-
-    /// <summary>Returns the answer's content, unless the request is refused.</summary>
-    /// <param name="until">Whether it waits for the answer's head, or for all of it.</param>
-    private async Task<HttpContent> AnswerAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken cancellation)
-    {
-        try
-        {
-            var answer = await _client.SendAsync(request, until, cancellation);
-            if (answer.IsSuccessStatusCode)
-                return answer.Content;
             using (answer)
-                throw Refusal(answer, await answer.Content.ReadAsStringAsync(cancellation));
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
-        {
-            throw NoAnswer(e);
-        }
-    }
+                return await read(answer, limit);
+        }, cancellation), _ => !call.IsForOneHost, cancellation);
 
     /// <returns>The answer's text.</returns>
-    private async Task<string> CallAsync(HttpMethod method, string path, string? body, CancellationToken cancellation, (string Name, string Value)? header = null)
-    {
-        using var request = RequestOf(method, path, body);
-        if (header is var (name, value))
-            request.Headers.Add(name, value);
-        using var answer = await AnswerAsync(request, HttpCompletionOption.ResponseContentRead, cancellation);
-        return await answer.ReadAsStringAsync(cancellation);
-    }
-
-    private CommandException NoAnswer(Exception failure)
-    {
-        for (var cause = failure; cause is not null; cause = cause.InnerException)
-        {
-            if (cause is SshException ssh)
-                return ssh;
-        }
-        // For a missing socket file, .NET reports "Cannot assign requested address".
-        var reason = failure.GetBaseException() switch
-        {
-            _ when failure is OperationCanceledException => "the request timed out",
-            SocketException { SocketErrorCode: SocketError.AddressNotAvailable } when _host.StartsWith("unix://", StringComparison.Ordinal) =>
-                "no such socket",
-            _ when _host.StartsWith("tcp://", StringComparison.Ordinal) && WasCutOff(failure) =>
-                $"{failure.GetBaseException().Message.TrimEnd('.')}; with TLS, your certificate may have expired or been revoked",
-            SocketException socket => new SocketException((int)socket.SocketErrorCode).Message,
-            _ => failure.Message,
-        };
-        return new DockerConnectionException(
-            $"cannot connect to a manager at {_host} ({reason}). Check that it is running, and that -H, DOCKER_HOST or "
-            + "the Docker context points to it",
-            isRefused: failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused });
-    }
-
-    private static bool WasCutOff(Exception? failure) =>
-        failure is System.Security.Authentication.AuthenticationException or IOException || (failure is not null && WasCutOff(failure.InnerException));
-
-    public DockerException Refusal(HttpResponseMessage answer, string text) =>
-        new((int)answer.StatusCode, Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
-            ? CommandException.WithoutRpcPrefix(message)
-            : $"{_host} returned HTTP {(int)answer.StatusCode} without a Docker error message. "
-                + "Check that the address is a manager's, and any proxy in between");
-
-    /// <returns>Null if the text has another form.</returns>
-    private static T? Parse<T>(string text)
-        where T : class
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(text, GoJson.TypeOf<T>());
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    private static SocketsHttpHandler Over(Func<CancellationToken, ValueTask<Stream>> connect, int mostConnections = int.MaxValue) =>
-        new() { ConnectCallback = (_, cancellation) => connect(cancellation), MaxConnectionsPerServer = mostConnections };
+    private Task<string> CallAsync(
+        HttpMethod method, string path, string? body, CancellationToken cancellation, (string Name, string Value)? header = null) =>
+        _writer.SendAsync(new(method, path, body) { Header = header }, findAnswer: null, cancellation);
 }

@@ -26,15 +26,28 @@ public enum DockerError
 
     /// <summary>The server does not have the endpoint: it is a stock manager, or an older skepd.</summary>
     UnknownRoute,
+
+    /// <summary>The managers have no leader, or have lost it during the request. A write may have taken effect.</summary>
+    Interrupted,
+
+    /// <summary>Another command has taken a lease that the write depends on.</summary>
+    StaleLease,
 }
 
 /// <summary>The API has answered with an error. This is the only class that reads Docker's error messages.</summary>
-public sealed class DockerException(int status, string message) : CommandException(message)
+public sealed class DockerException(int status, string message) : CommandException(WithoutRpcPrefix(message))
 {
+    /// <summary>What Skep's and stock managers say when Raft cannot commit. Stock's gRPC code is mostly Unknown.</summary>
+    private static readonly string[] s_interruptions =
+    [
+        "rpc error: code = Unavailable", "rpc error: code = DeadlineExceeded", "rpc error: code = Canceled",
+        "does not have a leader", "desc = raft: ", "lost leader status", "no elected cluster leader", "desc = context ",
+    ];
+
     /// <summary>The HTTP status.</summary>
     public int Status => status;
 
-    public DockerError Error { get; } = Classify(status, message);
+    public DockerError Error { get; init; } = Classify(status, message);
 
     public bool IsNotFound => status == 404;
 
@@ -62,6 +75,8 @@ public sealed class DockerException(int status, string message) : CommandExcepti
         {
             404 when message == "page not found" => DockerError.UnknownRoute,
             503 when Says("not a swarm manager") => DockerError.NotManager,
+            >= 499 when s_interruptions.Any(Says) => DockerError.Interrupted,
+            _ when Says(LeaseToken.Refusal) => DockerError.StaleLease,
             _ when Says("out of sequence") => DockerError.OutOfSequence,
             _ when Says("must be demoted") => DockerError.StillManager,
             _ when Says("is in use by service") || Says("is in use by the following service") => DockerError.InUseByService,

@@ -3,6 +3,9 @@ namespace Skep.Client;
 /// <summary>What operations need of other hosts. <see cref="Ssh"/> is the real one, and simulations have their own.</summary>
 public interface ISsh : IDisposable
 {
+    /// <summary>How a command waits for the cluster's managers when it reaches them this way.</summary>
+    RetryPolicy Retry { get; }
+
     /// <summary>Runs a script as root, and returns its output.</summary>
     /// <param name="arguments">The script's $1, $2 and so on.</param>
     /// <param name="input">The script's standard input; null for none.</param>

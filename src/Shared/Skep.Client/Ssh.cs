@@ -31,6 +31,8 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         ThreadPool.SetMinThreads(Math.Max(workers, Threads), others);
     }
 
+    public RetryPolicy Retry => RetryPolicy.Default;
+
     public async Task<string> RunAsync(SshTarget target, string script, IReadOnlyList<string>? arguments = null, Stream? input = null, CancellationToken cancellation = default)
     {
         var start = input is { CanSeek: true } ? input.Position : 0;

@@ -26,4 +26,11 @@ public static class Waiting
         }
         await task;
     }
+
+    /// <summary>CancelAsync runs the callbacks on the thread pool, which simulated code must not use.</summary>
+    public static void CancelInline(this CancellationTokenSource source)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        source.Cancel();
+    }
 }

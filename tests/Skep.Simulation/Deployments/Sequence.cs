@@ -132,7 +132,7 @@ internal sealed class Sequence
             IsRollback = isRollback,
             To = to,
             KilledAfter = fault < 2 ? write : 0,
-            DisconnectedAfter = fault == 2 ? write : 0,
+            Lost = fault is >= 2 and < 7 ? LostWrite.Draw(_random, write) : null,
         };
     }
 

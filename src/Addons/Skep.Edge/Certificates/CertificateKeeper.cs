@@ -15,11 +15,8 @@ namespace Skep.Edge.Certificates;
 internal sealed class CertificateKeeper(CertificateStore store, HttpClient http, Authority authority, Action<string> say) : IProofs
 {
     private const int MostAtOnce = 4;
-    private const int MostTries = 60;
     private const int LongestFailure = 500;
     private const string Unreached = "urn:ietf:params:acme:error:connection";
-
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, string> _proofs = new();
     private readonly Dictionary<string, Task> _running = [];
@@ -125,7 +122,8 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
             using var certificate = X509Certificate2.CreateFromPem(pem);
             var about = new KeptCertificate(host, certificate.NotBefore, certificate.NotAfter, authority.Of(host));
             var standsIn = about.By == KeptCertificate.Internal && present?.By == KeptCertificate.Own && present.Until <= now && !order.IsForced;
-            await PutAsync(about with { RenewalId = RenewalInfo.IdOf(pem), StandsInSince = standsIn ? present!.Until : null }, pem, cancellation);
+            await store.PutAsync(
+                about with { RenewalId = RenewalInfo.IdOf(pem), StandsInSince = standsIn ? present!.Until : null }, pem, cancellation);
             await store.RemoveAsync(claimed.Id, cancellation);
             say($"{host} has a certificate until {certificate.NotAfter:yyyy-MM-dd}");
         }
@@ -136,23 +134,6 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
             var message = e is TaskCanceledException ? $"{authority.Directory.Host} timed out" : string.Concat(AcmeLink.CauseOf(e).Where(character => !char.IsControl(character)).Take(LongestFailure));
             say($"cannot obtain a certificate for {host}: {message}. Next attempt at {next:yyyy-MM-dd HH:mm} UTC");
             await store.PutAsync(claimed, claimed.Order with { Next = next, Failure = message }, cancellation);
-        }
-    }
-
-    /// <summary>What an authority has given must not be lost because no manager leads just now.</summary>
-    private async Task PutAsync(KeptCertificate about, string pem, CancellationToken cancellation)
-    {
-        for (var tries = 1; ; tries++)
-        {
-            try
-            {
-                await store.PutAsync(about, pem, cancellation);
-                return;
-            }
-            catch (CommandException) when (tries < MostTries)
-            {
-                await Task.Delay(Pause, cancellation);
-            }
         }
     }
 

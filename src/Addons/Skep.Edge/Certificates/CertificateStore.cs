@@ -19,6 +19,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 
     private static readonly TimeSpan Memory = TimeSpan.FromDays(30);
 
+    /// <summary>What a CA has issued must not be lost because no manager leads just now.</summary>
+    private static readonly TimeSpan OutageTimeout = TimeSpan.FromMinutes(2);
+
     /// <summary>Whether an internal CA, or one of its certificates, was ever seen. Stock managers let it be removed.</summary>
     private volatile bool _hadRoot;
 
@@ -41,7 +44,10 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     }
 
     /// <summary>Keeps a new certificate, and removes those that it replaces, or that have ended long ago.</summary>
-    public async Task PutAsync(KeptCertificate about, string pem, CancellationToken cancellation)
+    public Task PutAsync(KeptCertificate about, string pem, CancellationToken cancellation) =>
+        api.RetryAsync(() => ReplaceAsync(about, pem, cancellation), cancellation, OutageTimeout);
+
+    private async Task ReplaceAsync(KeptCertificate about, string pem, CancellationToken cancellation)
     {
         var forgotten = DateTimeOffset.UtcNow - Memory;
         var configs = await ConfigsAsync(cancellation);
@@ -65,8 +71,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         if (config.Spec.Labels is not { } labels || KeptCertificate.Read(labels) is not { } old
             || !old.Names.Intersect(names, StringComparer.OrdinalIgnoreCase).Any())
             return;
-        (old with { Host = string.Join(' ', old.Names.Except(names, StringComparer.OrdinalIgnoreCase)) }).Write(labels);
-        await api.Configs.ReplaceAsync(config.ID, config.Version.Index, new() { Name = config.Spec.Name, Labels = labels }, cancellation);
+        var spec = new Types.ConfigSpec { Name = config.Spec.Name, Labels = new(labels) };
+        (old with { Host = string.Join(' ', old.Names.Except(names, StringComparer.OrdinalIgnoreCase)) }).Write(spec.Labels);
+        await api.Configs.ReplaceAsync(config, spec, cancellation);
     }
 
     /// <summary>The certificates that have exactly this name among theirs, with the IDs of their configs.</summary>
@@ -88,13 +95,16 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     public async Task<StoredOrder?> ClaimAsync(StoredOrder? present, CertificateOrder order, CancellationToken cancellation)
     {
         var spec = SpecOf(order, present is null ? [0] : null);
-        if (!await api.ConfigRecords.TryWriteAsync(present is null ? null : (present.Id, present.Version), spec, cancellation))
+        if (await api.ConfigRecords.TryWriteAsync(present is null ? null : ConfigOf(present), spec, cancellation) is null)
             return null;
         return (await ReadAsync(cancellation)).Orders.FirstOrDefault(stored => stored.Order == order);
     }
 
     public Task PutAsync(StoredOrder present, CertificateOrder order, CancellationToken cancellation) =>
-        api.Configs.ReplaceAsync(present.Id, present.Version, SpecOf(order, null), cancellation);
+        api.Configs.ReplaceAsync(ConfigOf(present), SpecOf(order, null), cancellation);
+
+    private static Types.Config ConfigOf(StoredOrder stored) =>
+        new() { ID = stored.Id, Version = new() { Index = stored.Version }, Spec = SpecOf(stored.Order, null) };
 
     public Task RemoveAsync(string id, CancellationToken cancellation) => api.Configs.DeleteAsync(id, cancellation);
 

@@ -1,4 +1,5 @@
 using Skep.Stacks;
+using Skep.Work;
 
 namespace Skep.Volumes.Helpers;
 

@@ -66,12 +66,13 @@ internal sealed class DataStart(
         var wait = new TaskWait(context.Deploy, context.Timeout)
         {
             Interval = IsFirstStart ? FirstStartInterval : ServicePlaces.PollInterval,
-            // Managers that are silent say nothing against the services, which may take writes already.
-            OutageTimeout = context.Timeout,
         };
         while (awaited.Any(service => service.Replicas > 0))
         {
-            var polled = await wait.NextAsync(() => context.Api.TasksOfAsync(ids, cancellation), cancellation);
+            // Managers that are silent say nothing against the services, which may take writes already.
+            var polled = await wait.NextAsync(
+                () => context.Api.RetryAsync(() => context.Api.TasksOfAsync(ids, cancellation), cancellation, context.Timeout),
+                cancellation);
             var tasks = polled.ToLookup(task => task.ServiceID);
             watch.Observe(services, tasks);
             await watch.CheckAsync(untried, crash => $"{NameOf(crash.Task.ServiceID, crash.Service.Name)} failed while it started");

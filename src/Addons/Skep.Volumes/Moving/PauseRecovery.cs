@@ -5,10 +5,6 @@ namespace Skep.Volumes.Moving;
 /// <summary>Ends the pauses of commands that have failed or were killed. See <see cref="VolumePhase"/>.</summary>
 public sealed class PauseRecovery(VolumeContext context)
 {
-    private const int MaxAttempts = 10;
-
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
-
     private readonly ServicePlaces _places = new(context);
     private readonly MoveRecords _records = new(context);
 
@@ -43,20 +39,9 @@ public sealed class PauseRecovery(VolumeContext context)
     internal async Task<IReadOnlyList<string>> ResumeAsync(IReadOnlySet<string> volumes, Leases leases)
     {
         var outcomes = new List<string>();
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                foreach (var pause in await FindAsync(volumes, CancellationToken.None))
-                    outcomes.Add(await ResumeAsync(pause, leases));
-                return [.. outcomes.Distinct()];
-            }
-            catch (CommandException e) when (attempt < MaxAttempts && e is not (LeaseLostException or StopTimeoutException))
-            {
-                context.Show($"waiting for the managers: {e.Message}");
-                await Task.Delay(RetryInterval, context.Clock);
-            }
-        }
+        foreach (var pause in await FindAsync(volumes, CancellationToken.None))
+            outcomes.Add(await ResumeAsync(pause, leases));
+        return [.. outcomes.Distinct()];
     }
 
     private async Task<string> ResumeAsync(Pause pause, Leases leases)

@@ -1,6 +1,7 @@
 using Skep.Stacks;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
+using Skep.Work;
 
 namespace Skep.Volumes.Moving;
 

@@ -153,12 +153,13 @@ internal sealed class ClusterReader(DeployContext context, string project)
         try
         {
             var spec = new Types.SecretSpec { Name = secret.Spec.Name, Labels = secret.Spec.Labels, Data = content };
-            await _api.Secrets.ReplaceLabelsAsync(secret.ID, secret.Version.Index, spec, cancellation);
+            await _api.Secrets.ReplaceLabelsAsync(secret, spec, cancellation);
             return true;
         }
-        catch (DockerException)
+        catch (DockerException e) when (!RetryPolicy.IsOutage(e))
         {
-            return false;
+            return e.Error == DockerError.OutOfSequence && await _api.Secrets.FindAsync(secret.ID, cancellation) is { } now
+                && await HasContentAsync(now, content, cancellation);
         }
     }
 }

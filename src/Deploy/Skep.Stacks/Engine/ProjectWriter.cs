@@ -94,9 +94,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
             try
             {
                 Written.Add(spec.Name);
-                await WriteAsync(
-                    () => _api.Services.ReplaceAsync(present.ID, present.Version.Index, spec, cancellation, credentials),
-                    cancellation);
+                await WriteAsync(() => _api.Services.ReplaceAsync(present, spec, cancellation, credentials), cancellation);
                 return;
             }
             catch (DockerException e) when (e.Error == DockerError.OutOfSequence && attempt < MaxAttempts)
@@ -127,7 +125,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
                     await _api.Networks.EnsureDeletedAsync(network.Id, CancellationToken.None);
                     break;
                 }
-                catch (CommandException)
+                catch (DockerException e) when (e.IsInUse)
                 {
                     // Managers refuse until they have told the tasks of the removed services to stop.
                     await leases.PauseAsync(CancellationToken.None);

@@ -29,8 +29,6 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     /// <exception cref="DeployFailedException">It has failed.</exception>
     public async Task<DeployPlan> RunAsync(CancellationToken cancellation)
     {
-        // A short outage must not end a release halfway, and its rollback with it.
-        context.Api.RetryReads(new(context.Clock, context.Progress.Waiting));
         foreach (var job in plan.RunningMigrations)
             await UntilEndedAsync(job, cancellation);
         if (options.ChecksRoutes)

@@ -29,8 +29,6 @@ internal sealed class ServiceFailure(
     public async Task<ServiceFailedException> ExplainAsync(
         Types.Service service, IEnumerable<Types.Task> tasks, string when, CancellationToken cancellation)
     {
-        // An explanation is not worth delaying the rollback.
-        context.Api.RetryReads(null);
         var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
         if (when.Length > 0 && progress.Failed.Count == 0
             && tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is { } unhealthy)

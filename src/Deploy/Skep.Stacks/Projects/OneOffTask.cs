@@ -15,7 +15,6 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>An interrupted command is killed after 20 s.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(14);
@@ -66,8 +65,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     /// <exception cref="CommandException">Its service was removed, or its node was lost.</exception>
     public async Task<Types.Task> UntilEndedAsync(CancellationToken cancellation)
     {
-        // The container runs on while a manager restarts.
-        for (var wait = new TaskWait(context, timeout: null) { Interval = PollInterval, OutageTimeout = OutageTimeout }; ;)
+        for (var wait = new TaskWait(context, timeout: null) { Interval = PollInterval }; ;)
         {
             var task = await ReadStartedAsync(wait, cancellation);
             if (task?.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected)

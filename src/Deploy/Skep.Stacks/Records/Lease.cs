@@ -4,9 +4,6 @@ using Skep.Stacks.Engine;
 
 namespace Skep.Stacks.Records;
 
-/// <summary>The holder has not renewed its lease in time, and somebody else has taken it. It must write no more.</summary>
-public sealed class LeaseLostException(string message) : CommandException(message);
-
 /// <summary>Another command holds a lease, and has not released it in time.</summary>
 public class LeaseBusyException(string message) : CommandException(message);
 
@@ -16,24 +13,27 @@ public class LeaseBusyException(string message) : CommandException(message);
 /// two clocks need to agree. A released lease is never taken again, so anybody may delete it.
 /// </summary>
 /// <param name="kind">project, volume, data, node or stack.</param>
-internal sealed class Lease(DeployContext context, string kind, string subject)
+internal sealed class Lease(DeployContext context, string kind, string subject) : IHeldLease
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);
 
     private const string Label = $"{RecordLabels.Prefix}{RecordLabels.Lease}";
     private const string HolderLabel = $"{Label}.holder";
-    private const string TokenLabel = $"{Label}.token";
     private const string RenewalsLabel = $"{Label}.renewals";
 
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5);
 
     private readonly string _name = RecordLabels.LeaseOf(kind, subject);
     private readonly string _token = context.NewId();
+    private readonly DockerApi _api = context.Api.WithoutLeases();
+    private string _id = "";
     private string _holder = "";
     private long _renewedAt;
     private long _renewals;
 
     public string Title => $"{kind} {subject}";
+
+    public LeaseToken Token => new(_id, _token);
 
     /// <returns>Who holds it, or did until it expired; null if it is free.</returns>
     public async Task<string?> HolderAsync(CancellationToken cancellation) =>
@@ -51,16 +51,20 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         _holder = $"{activity} by {context.User}";
         for (; ; await pause(cancellation))
         {
+            var asked = clock.GetTimestamp();
             var config = await ReadAsync(cancellation);
+            // The holder could not renew it during an outage.
+            if (clock.GetElapsedTime(asked) > RenewalInterval)
+                seen.Clear();
             if (config is not null && (TokenOf(config).Length == 0 || config.Spec.Labels!.ContainsKey(RecordLabels.Borrower)))
             {
-                await context.Api.Configs.EnsureDeletedAsync(config.ID, cancellation);
+                await _api.Configs.EnsureDeletedAsync(config.ID, cancellation);
                 config = null;
             }
             if (config is not null && seen.TryAdd(VersionOf(config), clock.GetTimestamp()))
             {
                 // A killed command leaves several leases. Watching them all from now lets them expire together.
-                var all = await context.Api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Lease));
+                var all = await _api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Lease));
                 foreach (var outdated in seen.Keys.Except(all.Select(VersionOf)))
                     seen.TryRemove(outdated, out _);
                 foreach (var other in all)
@@ -68,7 +72,10 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
             }
             var isFree = config is null || clock.GetElapsedTime(seen.GetOrAdd(VersionOf(config), clock.GetTimestamp())) > Duration;
             if (isFree && await TryWriteAsync(config, _token, cancellation))
+            {
+                context.Api.Hold(this);
                 return;
+            }
             var isRenewed = config is not null && (first ??= VersionOf(config)) != VersionOf(config);
             if (timeout == TimeSpan.Zero ? isRenewed : clock.GetElapsedTime(began) > timeout + Duration)
                 throw new LeaseBusyException(
@@ -96,11 +103,12 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
     /// <summary>Does nothing if somebody else holds it. If the managers do not answer, it expires by itself.</summary>
     public async Task ReleaseAsync()
     {
+        context.Api.Drop(this);
         try
         {
             var config = await ReadAsync(CancellationToken.None);
             if (config is not null && TokenOf(config) == _token && await TryWriteAsync(config, token: "", CancellationToken.None))
-                await context.Api.Configs.EnsureDeletedAsync(config.ID, CancellationToken.None);
+                await _api.Configs.EnsureDeletedAsync(config.ID, CancellationToken.None);
         }
         catch (CommandException e)
         {
@@ -111,13 +119,13 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
 
     private static (string, ulong) VersionOf(Types.Config config) => (config.ID, config.Version.Index);
 
-    private static string TokenOf(Types.Config config) => config.Spec.Labels?.GetValueOrDefault(TokenLabel) ?? "";
+    private static string TokenOf(Types.Config config) => config.Spec.Labels?.GetValueOrDefault(LeaseToken.Label) ?? "";
 
     private static string HolderOf(Types.Config? config) =>
         config?.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
 
     private Task<Types.Config?> ReadAsync(CancellationToken cancellation) =>
-        context.Api.ConfigRecords.FindAsync(_name, cancellation);
+        _api.ConfigRecords.FindAsync(_name, cancellation);
 
     /// <returns>False if somebody else wrote first.</returns>
     private async Task<bool> TryWriteAsync(Types.Config? present, string token, CancellationToken cancellation)
@@ -127,13 +135,13 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         {
             [RecordLabels.Kind] = RecordLabels.Lease,
             [HolderLabel] = _holder,
-            [TokenLabel] = token,
+            [LeaseToken.Label] = token,
             [RenewalsLabel] = (++_renewals).ToString(CultureInfo.InvariantCulture),
         };
-        if (!await RecordConfigs.TryWriteAsync(
-            context.Api, present, _name, labels, "A running skep command holds this lock.\n"u8.ToArray(), cancellation))
+        if (await RecordConfigs.TryWriteAsync(
+            _api, present, _name, labels, "A running skep command holds this lock.\n"u8.ToArray(), cancellation) is not { } id)
             return false;
-        _renewedAt = began;
+        (_id, _renewedAt) = (id, began);
         return true;
     }
 }

@@ -1,4 +1,5 @@
 using Skep.Stacks.Engine;
+using Skep.Work;
 
 namespace Skep.Stacks.Records;
 

@@ -27,8 +27,8 @@ public sealed class ReleaseStore(DockerApi api)
 
     internal async Task CreateAsync(Release release, CancellationToken cancellation)
     {
-        if (!await RecordConfigs.TryWriteAsync(api, present: null, release.ConfigName, release.ToLabels(),
-            ReleaseContent.Write(release.Content!), cancellation))
+        if (await RecordConfigs.TryWriteAsync(api, present: null, release.ConfigName, release.ToLabels(),
+            ReleaseContent.Write(release.Content!), cancellation) is null)
             throw new CommandException(
                 $"cannot record release {release.Number} of {release.Project}: a config named {release.ConfigName} exists. "
                 + $"See: docker config inspect {release.ConfigName}");
@@ -39,7 +39,7 @@ public sealed class ReleaseStore(DockerApi api)
     {
         var present = await api.ConfigRecords.FindAsync(release.ConfigName, cancellation);
         if (present is null
-            || !await RecordConfigs.TryWriteAsync(api, present, release.ConfigName, release.ToLabels(), [], cancellation))
+            || await RecordConfigs.TryWriteAsync(api, present, release.ConfigName, release.ToLabels(), [], cancellation) is null)
             throw new CommandException(
                 $"cannot record release {release.Number} of {release.Project}: somebody has changed the config {release.ConfigName}");
     }

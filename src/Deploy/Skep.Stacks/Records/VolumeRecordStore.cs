@@ -53,7 +53,7 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
             return;
         }
         var labels = (record.Id.Length > 0 ? record : record with { Id = (newId ?? Engine.DeployContext.RandomId)() }).ToLabels();
-        if (!await RecordConfigs.TryWriteAsync(api, present, name, labels, VolumeRecord.Content.ToArray(), cancellation))
+        if (await RecordConfigs.TryWriteAsync(api, present, name, labels, VolumeRecord.Content.ToArray(), cancellation) is null)
             throw new CommandException($"another command has just changed the record of the volume {volume}. Try again");
     }
 }

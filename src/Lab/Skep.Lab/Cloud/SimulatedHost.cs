@@ -204,7 +204,7 @@ internal sealed class SimulatedHost : IAsyncDisposable
             return "inactive  false ";
         if (_skepd is null)
             return "";
-        using var api = DockerApi.Connect("unix://" + SkepdSocket);
+        using var api = DockerApi.Connect("unix://" + SkepdSocket, retry: RetryPolicy.NoWait);
         try
         {
             var swarm = (await api.InfoAsync(Power)).Swarm;
@@ -225,7 +225,7 @@ internal sealed class SimulatedHost : IAsyncDisposable
             await Engine.LeaveAsync();
             return;
         }
-        using var api = DockerApi.Connect("unix://" + SkepdSocket);
+        using var api = DockerApi.Connect("unix://" + SkepdSocket, retry: RetryPolicy.NoWait);
         await api.Swarm.ForceLeaveAsync(Power);
     }
 

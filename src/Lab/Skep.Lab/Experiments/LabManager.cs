@@ -60,7 +60,7 @@ internal abstract class LabManager(LabAddress address, string folder, int number
         {
             _sampling.Release();
         }
-        _connection ??= DockerApi.Connect("unix://" + Socket);
+        _connection ??= DockerApi.Connect("unix://" + Socket, retry: RetryPolicy.NoWait);
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20, cancellation))
         {
             MustRun();

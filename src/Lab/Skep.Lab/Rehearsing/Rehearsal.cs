@@ -78,7 +78,7 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
         LoneCluster.Restore(saved, data, address, address, TimeProvider.System.GetUtcNow(), NullLogger.Instance);
         string[] skepd = [LabSkepd.Find(), .. LabSkepd.OptionsIn(_folder.FullName, socket)];
         _skepd = ChildProcess.Start(new("sh", ["-c", """exec "$@" >"$0" 2>&1""", log, .. skepd]));
-        var api = DockerApi.Connect($"unix://{socket}");
+        var api = DockerApi.Connect($"unix://{socket}", retry: RetryPolicy.NoWait);
         for (var start = Stopwatch.StartNew(); ; await Task.Delay(Poll, cancellation))
         {
             try

@@ -96,7 +96,7 @@ internal static class EdgeCommand
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
-            using var api = DockerApi.Connect($"unix://{arguments.GetValue(socket)}");
+            using var api = DockerApi.Connect($"unix://{arguments.GetValue(socket)}", retry: RetryPolicy.NoWait);
             using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation),
                 authority.Of(arguments).Resolve() with { Account = account.Of(arguments)?.Read() }, Console.WriteLine)
             {

@@ -37,7 +37,7 @@ internal static class DashboardCommand
             """) { listen, write, noBrowser }.Does(async (arguments, cancellation) =>
         {
             var address = AddressOf(arguments.GetRequiredValue(listen));
-            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var view = await ClusterViews.OpenAsync(api, cancellation);
             var options = new DashboardOptions { Address = address, Token = RandomNumberGenerator.GetHexString(32, lowercase: true), CanWrite = arguments.GetValue(write), OnlyLocalNames = IPAddress.IsLoopback(address.Address) };
             using var usage = new AgentUsage(api, view, TimeProvider.System);

@@ -51,7 +51,7 @@ internal static class HistoryCommand
               skep history --node h3 --since 9h --until 7h
             """) { service, node, by, kind, since, until, limit, json }.Does(async (arguments, cancellation) =>
         {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var query = new HistoryQuery
             {
                 Service = arguments.GetValue(service) ?? "",

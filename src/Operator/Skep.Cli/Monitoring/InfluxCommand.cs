@@ -45,7 +45,7 @@ internal static class InfluxCommand
                 ? address
                 : throw new CommandException(
                     $"invalid URL '{target}' for --scrape: use one such as http://HOST:9323/metrics")).ToList();
-            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             using var writer = arguments.GetValue(url) is { } address ? new InfluxWriter(address, await SecretAsync(arguments.GetValue(tokenFile), cancellation)) : null;
 
             var export = new InfluxExport(arguments.Context(), api, targets, lines =>

@@ -23,7 +23,7 @@ internal static class TopCommand
             if (Console.IsInputRedirected || Console.IsOutputRedirected)
                 throw new CommandException("skep top needs a terminal. For scripts: skep status --json");
             var address = arguments.GetValue(host);
-            using var api = DockerApi.Connect(address);
+            using var api = DockerApi.Connect(address, retry: RetryPolicy.NoWait);
             var view = await ClusterViews.OpenAsync(api, cancellation);
             using var usage = new AgentUsage(api, view, TimeProvider.System);
             using var terminal = new Terminal();

@@ -21,7 +21,9 @@ public sealed class NetworkClient(DockerApi api)
 
     /// <returns>The new network's ID.</returns>
     public Task<string> CreateAsync(Types.NetworkCreateRequest request, CancellationToken cancellation) =>
-        api.CreateAsync("/networks/create", request, cancellation);
+        api.CreateAsync("/networks/create", request, cancellation, findId: async () =>
+            (await ListAsync(cancellation, Filter.Name(request.Name))).FirstOrDefault(network => network.Name == request.Name
+                && request.Labels?.Except(network.Labels ?? []).Any() != true)?.Id);
 
     public Task CreateFromJsonAsync(JsonNode request, CancellationToken cancellation) =>
         api.PostAsync("/networks/create", request, cancellation);

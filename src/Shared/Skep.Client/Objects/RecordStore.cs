@@ -27,25 +27,25 @@ public sealed class RecordStore<T, TSpec>(ObjectClient<T, TSpec> objects, Func<T
     }, cancellation);
 
     /// <returns>False if somebody else has created it first.</returns>
-    public Task<bool> TryCreateAsync(TSpec spec, CancellationToken cancellation) => TryWriteAsync(present: null, spec, cancellation);
+    public async Task<bool> TryCreateAsync(TSpec spec, CancellationToken cancellation) =>
+        await TryWriteAsync(present: null, spec, cancellation) is not null;
 
     /// <summary>Creates the record, or replaces its labels by compare-and-swap. The data of a record cannot change.</summary>
-    /// <param name="present">Its ID and version, as it was read; null if there was none.</param>
-    /// <returns>False if somebody else wrote first.</returns>
-    public async Task<bool> TryWriteAsync((string Id, ulong Version)? present, TSpec spec, CancellationToken cancellation)
+    /// <param name="present">As it was read; null if there was none.</param>
+    /// <returns>The record's ID; null if somebody else wrote first.</returns>
+    public async Task<string?> TryWriteAsync(T? present, TSpec spec, CancellationToken cancellation)
     {
         try
         {
-            if (present is var (id, version))
-                await objects.ReplaceAsync(id, version, spec, cancellation);
-            else
-                await objects.CreateAsync(spec, cancellation);
-            return true;
+            if (present is null)
+                return await objects.CreateAsync(spec, cancellation);
+            await objects.ReplaceAsync(present, spec, cancellation);
+            return present.ID;
         }
         catch (DockerException e) when (e.Error is DockerError.NameTaken or DockerError.OutOfSequence
             || (present is not null && e.IsNotFound))
         {
-            return false;
+            return null;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Skep.Docker;
+using Skep.Work;
 
 namespace Skep.Simulation.Deployments.Cluster;
 
@@ -9,31 +10,34 @@ namespace Skep.Simulation.Deployments.Cluster;
 internal sealed class ClientConnection(SimulatedCluster cluster, Func<ApiRequest,
     Task<ApiResponse>> send) : HttpMessageHandler
 {
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var target = request.RequestUri!.PathAndQuery;
         if (target.StartsWith("/v1.", StringComparison.Ordinal))
             target = target[target.IndexOf('/', 1)..];
-        using var body = new StreamReader(request.Content?.ReadAsStream(CancellationToken.None) ?? Stream.Null);
-        var call = new ApiRequest(request.Method.Method, target, body.ReadToEnd());
-        var response = cluster.Inline.CallLoopAsync(() => ExchangeAsync(call, cancellationToken));
-        // The handler above this one awaits the response, and HttpClient awaits that handler with ConfigureAwait(false).
-        // So that handler must continue inline too. .NET restores the previous context when it returns.
-        SynchronizationContext.SetSynchronizationContext(cluster.Inline);
-        return response;
-    }
-
-    private async Task<HttpResponseMessage> ExchangeAsync(ApiRequest request, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        await cluster.Loop.Delay(cluster.Between(0.001, 0.03));
-        var response = await send(request);
-        await cluster.Loop.Delay(cluster.Between(0.001, 0.03));
-        cancellation.ThrowIfCancellationRequested();
-        return new((HttpStatusCode)response.Status)
+        var call = new ApiRequest(request.Method.Method, target,
+            request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken))
+        {
+            Leases = request.Headers.TryGetValues(LeaseToken.Header, out var leases) ? leases.Single() : "",
+        };
+        cancellationToken.ThrowIfCancellationRequested();
+        var response = await ExchangeAsync(call).OrCancelledAsync(cancellationToken);
+        var answer = new HttpResponseMessage((HttpStatusCode)response.Status)
         {
             Content = new StringContent(response.Body, Encoding.UTF8, "application/json"),
             Headers = { { "Api-Version", ApiVersionRange.OfSwarm.Max.ToString() } },
         };
+        foreach (var (name, value) in response.Headers)
+            answer.Headers.Add(name, value);
+        return answer;
+    }
+
+    /// <summary>A request that is on its way arrives, even if the client has given up.</summary>
+    private async Task<ApiResponse> ExchangeAsync(ApiRequest request)
+    {
+        await cluster.Loop.Delay(cluster.Between(0.001, 0.03));
+        var response = await send(request);
+        await cluster.Loop.Delay(cluster.Between(0.001, 0.03));
+        return response;
     }
 }

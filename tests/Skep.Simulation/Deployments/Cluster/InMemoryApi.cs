@@ -24,6 +24,9 @@ internal sealed record ApiRequest(string Method, string Target, string Body = ""
 {
     public Permit Permit { get; init; } = Permit.All;
 
+    /// <summary>The value of <see cref="LeaseToken.Header"/>.</summary>
+    public string Leases { get; init; } = "";
+
     public string Path => Target.Split('?')[0];
 
     public bool IsWrite => Method is not ("GET" or "HEAD");
@@ -33,6 +36,9 @@ internal sealed record ApiResponse(int Status, string Body = "")
 {
     /// <summary>The rule that has refused the request.</summary>
     public AccessRule? DeniedBy { get; init; }
+
+    /// <summary>Those by which a client recognises a manager.</summary>
+    public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
     public bool IsSuccess => Status < 300;
 
@@ -133,6 +139,8 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         http.Features.Get<IHttpRequestFeature>()!.RawTarget = $"/v{ApiVersionRange.OfSwarm.Max}{target}";
         http.Request.Method = request.Method;
         http.Request.QueryString = new(target[request.Path.Length..]);
+        if (!_isStock)
+            http.Request.Headers[LeaseToken.Header] = request.Leases;
         http.Request.ContentType = "application/json";
         http.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(ToManager(request.Body)));
         using var output = new MemoryStream();
@@ -143,6 +151,12 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
             _isStock ? body.Replace(UnenforcedPrefix, RecordLabels.Prefix, StringComparison.Ordinal) : body)
         {
             DeniedBy = http.Features.Get<DeniedException>()?.Rule,
+            Headers =
+            [
+                .. from header in http.Response.Headers
+                   where header.Key == PingHeaders.Swarm || (header.Key == "Server" && !_isStock)
+                   select (header.Key, $"{header.Value}"),
+            ],
         };
     }
 

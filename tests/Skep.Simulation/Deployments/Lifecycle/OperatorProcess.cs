@@ -80,6 +80,9 @@ internal sealed class OperatorProcess(Datacenter datacenter, Cloud cloud, Lifecy
                 Unreachable(server));
     }
 
+    public RetryPolicy Retry =>
+        new(Cluster.Clock.ForProcess(() => IsAlive), RetryPolicy.DefaultTimeout, line => Cluster.Trace.Note($"    {line}"));
+
     public DockerApi Connect(SshTarget target, string socket)
     {
         var server = datacenter.Find(target)!;

@@ -44,13 +44,13 @@ internal sealed class Command(ComposeFile? file)
     /// <summary>The process is killed after so many writes; 0 for never.</summary>
     public int KilledAfter { get; init; }
 
-    /// <summary>The connection breaks for a while after so many writes; 0 for never.</summary>
-    public int DisconnectedAfter { get; init; }
+    /// <summary>The write during which a manager fails; null for none. It excuses nothing.</summary>
+    public Cluster.LostWrite? Lost { get; init; }
 
     /// <summary>Also the user that its release records.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>Whether a node or its connection failed while it ran.</summary>
+    /// <summary>Whether a node failed while it ran.</summary>
     public bool IsDisturbed { get; set; }
 
     /// <summary>Whether another command ran at the same time.</summary>

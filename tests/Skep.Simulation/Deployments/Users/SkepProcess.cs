@@ -16,7 +16,6 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _killed = new();
-    private TimeSpan _disconnectedUntil;
     private string _lastPath = "";
     private bool _hasLocked;
 
@@ -55,7 +54,7 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
 
     private async Task ExecuteAsync()
     {
-        using var docker = DockerApi.Connect(new ClientConnection(cluster, SendAsync), "simulation");
+        using var docker = new ManagerPool(cluster, SendAsync) { Fault = command.Lost }.Connect(() => IsAlive);
         var clock = new PollingClock(cluster, cluster.Clock.ForProcess(() => IsAlive));
         var engine = new DeployEngine(new DeployContext(docker, clock, this)
         {
@@ -92,7 +91,7 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
 
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
-        await FailIfCutOffAsync();
+        await HangIfKilledAsync();
         if (IsDiagnosis(request))
             return ApiResponse.Error(503, "not simulated");
         var response = await mutant.SendAsync(request, command, request.IsWrite ? WriteAsync : api.SendAsync);
@@ -101,13 +100,7 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
             command.Outcome = Outcome.Killed;
             _killed.TrySetResult();
         }
-        if (request.IsWrite && command.Writes.Count == command.DisconnectedAfter && command.DisconnectedAfter > 0)
-        {
-            command.IsDisturbed = true;
-            _disconnectedUntil = cluster.Loop.Now + cluster.Between(0.1, 45);
-            cluster.Trace.Note($"  {command.Name} is disconnected until {_disconnectedUntil.TotalSeconds:0}");
-        }
-        await FailIfCutOffAsync();
+        await HangIfKilledAsync();
         return response;
     }
 
@@ -117,18 +110,12 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
     private bool IsDiagnosis(ApiRequest request)
     {
         var followsVersion = _lastPath == "/version";
-        _lastPath = request.Path;
+        _lastPath = request.Path is "/_ping" or "/swarm" ? _lastPath : request.Path;
         return request.Path.StartsWith("/skep/view", StringComparison.Ordinal)
             || (followsVersion && request.Path == "/info");
     }
 
-    private async Task FailIfCutOffAsync()
-    {
-        if (!IsAlive)
-            await new TaskCompletionSource().Task;
-        if (cluster.Loop.Now < _disconnectedUntil)
-            throw new HttpRequestException("connection reset");
-    }
+    private Task HangIfKilledAsync() => IsAlive ? Task.CompletedTask : new TaskCompletionSource().Task;
 
     private async Task<ApiResponse> WriteAsync(ApiRequest request)
     {

@@ -6,6 +6,7 @@ using Skep.Stacks;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
+using Skep.Work;
 
 namespace Skep.Simulation.Deployments.Volumes;
 
@@ -19,7 +20,6 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     private readonly TaskCompletionSource _killed = new();
     private readonly CancellationTokenSource _interrupted = new();
     private readonly List<SimulatedHelper> _helpers = [];
-    private TimeSpan _disconnectedUntil;
     private int _steps;
 
     /// <summary>The number of the step after which <see cref="Fault"/> strikes.</summary>
@@ -33,6 +33,11 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     public Outcome Outcome { get; private set; }
 
     public string Error { get; private set; } = "";
+
+    /// <summary>The write during which a manager fails; null for none.</summary>
+    public LostWrite? Lost { get; init; }
+
+    public ManagerPool Managers => field ??= new(_cluster, SendAsync) { Fault = Lost };
 
     private bool IsAlive => !_killed.Task.IsCompleted;
 
@@ -52,7 +57,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
 
     public void Interrupt() => _interrupted.CancelInline();
 
-    public void Disconnect() => _disconnectedUntil = _cluster.Loop.Now + _cluster.Between(0.1, 45);
+    public void Disconnect() => Managers.Begin(Outage.Disconnection);
 
     public void Planned(DeployPlan plan) => PlanText.Lines(plan).ToList().ForEach(Report);
 
@@ -87,7 +92,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
 
     private async Task ExecuteAsync(Func<VolumeContext, CancellationToken, Task> command)
     {
-        using var docker = DockerApi.Connect(new ClientConnection(_cluster, SendAsync), "simulation");
+        using var docker = Managers.Connect(() => IsAlive);
         var deploy = new DeployContext(docker, new PollingClock(_cluster, _cluster.Clock.ForProcess(() => IsAlive)), this)
         {
             User = name,
@@ -108,12 +113,12 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
 
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
-        await FailIfCutOffAsync();
+        await HangIfKilledAsync();
         var response = await world.Mutant.SendAsync(request, world.Api.SendAsync);
         // Renewals of leases would be most of the steps.
         if (request.IsWrite && !request.Body.Contains(".lease", StringComparison.Ordinal))
             Step($"{request.Method} {request.Path} {(response.IsSuccess ? "" : response.Body.Trim())}");
-        await FailIfCutOffAsync();
+        await HangIfKilledAsync();
         return response;
     }
 
@@ -129,7 +134,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
         // A host without power sends nothing, until the connection times out.
         if (reply is null && !helper.HasPower)
             await WaitAsync(_cluster.Loop.Delay(TimeSpan.FromSeconds(30)), cancellation);
-        return reply is null || _cluster.Loop.Now < _disconnectedUntil
+        return reply is null || Managers.IsDisconnected
             ? throw new CommandException("the connection to the helper container was lost") : (TReply)reply;
     }
 
@@ -148,13 +153,6 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
             await Task.WhenAny(task, cancelled.Task);
         await HangIfKilledAsync();
         cancellation.ThrowIfCancellationRequested();
-    }
-
-    private async Task FailIfCutOffAsync()
-    {
-        await HangIfKilledAsync();
-        if (_cluster.Loop.Now < _disconnectedUntil)
-            throw new HttpRequestException("connection reset");
     }
 
     private Task HangIfKilledAsync() => IsAlive ? Task.CompletedTask : new TaskCompletionSource().Task;

@@ -6,6 +6,7 @@ using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Routing;
 using Skep.Client;
+using Skep.Client.Transport;
 using Skep.Daemon;
 using Skep.Docker.Access;
 using Skep.UnitTests.Hosts;

@@ -7,6 +7,7 @@ using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Routing;
 using Skep.Client;
+using Skep.Client.Transport;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
 using Skep.Hosts.Release020;

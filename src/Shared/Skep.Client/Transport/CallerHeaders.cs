@@ -1,6 +1,6 @@
 using Skep.Docker.Access;
 
-namespace Skep.Client;
+namespace Skep.Client.Transport;
 
 /// <summary>Adds to each request the headers that say who sends it, and in which namespace.</summary>
 internal sealed class CallerHeaders(IReadOnlyDictionary<string, string> headers, HttpMessageHandler connections) : DelegatingHandler(connections)

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Skep.Client;
+namespace Skep.Client.Transport;
 
 /// <summary>
 /// TLS with the files of the docker command: ca.pem has the CA of the server's certificate, and cert.pem the certificate of the client. Without the first one, the CAs of this

@@ -1,6 +1,6 @@
 using Skep.Docker;
 
-namespace Skep.Client;
+namespace Skep.Client.Transport;
 
 /// <summary>
 /// Puts the version of the API in front of each path, as the docker command does: the newest that both sides know. The manager says its own in the answer to /_ping, and in
