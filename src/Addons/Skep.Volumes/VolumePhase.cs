@@ -4,7 +4,7 @@ namespace Skep.Volumes;
 /// How far a move, backup or restore has come, and how each phase is undone. A command that fails or gets Ctrl-C calls
 /// <see cref="VolumeCommand.UndoAsync"/>. One that is killed leaves its leases, which expire, and the labels and records
 /// that <see cref="Moving.Pause"/> reads. The next move, backup, restore or deployment of its volumes then runs the same
-/// undo, <see cref="Moving.PauseRecovery"/>, and so does the backup scheduler. Until then, stopped services stay stopped.
+/// undo, <see cref="Moving.PauseRecovery"/>, and so do the backup scheduler and the leader.
 /// </summary>
 internal enum VolumePhase
 {

@@ -65,10 +65,13 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
                 faults?.Failures.Note(entry.Name, entry.At);
         };
         using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
-        var skep = new SkepProgram(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
+        var (tls, users) = (options.Tls?.Load(), new Skep.Api.Access.ReplicatedUsers(() => manager?.Manager, TimeProvider.System));
+        tls?.Users = users;
+        var skep = new SkepProgram(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString(),
+            new Skep.Api.Access.Credentials(users, tls, TimeProvider.System).HasAccess);
         var managerOptions = new ManagerOptions
         {
-            Errands = new(faults, loads, Repositories: skep, skep.ConfirmVolumesAsync),
+            Errands = new(faults, loads, Repositories: skep, skep.ConfirmVolumesAsync, Recovery: skep),
             Requests = history.Copier,
         };
         await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), managerOptions, TimeProvider.System, logs);
@@ -85,8 +88,6 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         using var disk = metrics is null ? null : new DiskMetrics(options.DataDir);
         await node.StartAsync(CancellationToken.None);
         var routes = new ApiRoutes();
-        var tls = options.Tls?.Load();
-        tls?.Users = new(() => node.Manager, TimeProvider.System);
         await using var tunnels = new EngineTunnels(node, options.Engine, options.DataDir, logs.CreateLogger<EngineTunnels>());
         using var swarm = new SwarmApi(
             node, routes, serviceLogs, TimeProvider.System, new StateBackups(node, TimeProvider.System),

@@ -30,6 +30,9 @@ public sealed record Asker(string By, string? From)
 
     public Standing Standing { get; init; }
 
+    /// <summary>What a lease's stamp records of the certificate, token or socket; null if it could not be checked later.</summary>
+    public string? Credential { get; init; }
+
     /// <summary>The same with the least role.</summary>
     public Asker AsViewer() => this with { Permit = Permit.Of(Permit.NameOf(Role.Viewer), Permit.Namespace is "" ? null : Permit.Namespace) };
 

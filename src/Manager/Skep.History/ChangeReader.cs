@@ -42,6 +42,8 @@ internal sealed class ChangeReader
                 NetworkChange network => OfObject("network", network, network.Either.Spec?.Annotations, at),
                 SecretChange { Old: { } old, New: { } secret } when Wire.FollowedRepository.Of(secret.Spec?.Annotations) is { } followed => Decisions.Of(followed, Wire.FollowedRepository.Of(old.Spec?.Annotations), at),
                 SecretChange secret => OfObject("secret", secret, secret.Either.Spec?.Annotations, at),
+                ErrandRecordChange { New: { Id: Docker.RecoveryNote.Job } record } =>
+                    Decisions.Of(Docker.RecoveryNote.Parse(record.Content.ToStringUtf8()), at),
                 ConfigChange lease when Leases.IsLease((lease.Old ?? lease.New)!.Spec)
                     && Leases.IsLease((lease.New ?? lease.Old)!.Spec) => null,
                 ConfigChange config => OfObject("config", config, config.Either.Spec?.Annotations, at),

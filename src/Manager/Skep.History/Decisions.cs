@@ -20,6 +20,16 @@ public static class Decisions
         }
     }
 
+    internal static HistoryEntry? Of(Docker.RecoveryNote? note, DateTimeOffset at) => note is null ? null : new()
+    {
+        At = at,
+        Kind = note.Kind,
+        Name = note.Name,
+        Service = note.Kind == "service" ? note.Name : null,
+        What = note.What,
+        Why = note.Why,
+    };
+
     /// <summary>What has become of a repository's commit; null if nothing.</summary>
     internal static HistoryEntry? Of(Wire.FollowedRepository now, Wire.FollowedRepository? before, DateTimeOffset at)
     {

@@ -62,7 +62,7 @@ public sealed record HistoryEntry
     {
         "failed" or "given up" or "down" or "unreachable" => "critical",
         "waits" or "paused" or "paused while it was rolled back" or "is rolled back" or "was rolled back" or "disconnected" or "is incomplete" => "warning",
-        "was evicted" => "warning",
+        "was evicted" or Docker.RecoveryNote.NotRolledBack or Docker.RecoveryNote.NotStarted => "warning",
         "could not be moved" or "missed runs" or "skipped a run" or "cannot be scheduled" or "cannot follow its load" => "warning",
         _ => Why?.StartsWith("refused", StringComparison.Ordinal) == true ? "warning" : "",
     };

@@ -13,7 +13,11 @@ public sealed record HistoryQuery
     public const string Requests = "request";
 
     /// <summary>What <see cref="Kind"/> may be.</summary>
-    public static readonly IReadOnlyList<string> Kinds = [Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "user", "image", "swarm", "repository"];
+    public static readonly IReadOnlyList<string> Kinds =
+    [
+        Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "user", "image", "swarm",
+        "repository", "project",
+    ];
 
     /// <summary>Words that must all stand in the entry's sentence; a word with a "-" in front must not. Empty for every entry.</summary>
     public string Filter { get; init; } = "";
@@ -70,7 +74,7 @@ public sealed record HistoryQuery
     public bool IsOfProject(HistoryEntry entry)
     {
         var (name, at) = (entry.Service ?? entry.Name, Project.Contains('@') ? Project.IndexOf('@') : Project.Length);
-        return Project.Length == 0
+        return Project.Length == 0 || (entry.Kind == "project" && name == Project)
             || (name.StartsWith($"{Project[..at]}_", StringComparison.Ordinal) && name.EndsWith(Project[at..], StringComparison.Ordinal));
     }
 

@@ -21,6 +21,9 @@ public abstract record Input<TReply> : Input;
 /// <summary>A write of SwarmKit's control API: the request message decides what is done (CreateServiceRequest, UpdateNodeRequest, …).</summary>
 public sealed record ControlCall(IMessage Request) : Input<IMessage>
 {
+    /// <summary>The value of <see cref="Docker.LeaseToken.Header"/>. The call is refused unless all these leases are still held.</summary>
+    public string Leases { get; init; } = "";
+
     public override InputLane Lane => InputLane.Calls;
 }
 

@@ -31,7 +31,10 @@ internal static class InputHandlers
     {
         switch (input)
         {
-            case ControlCall call: return ControlApi.Handle(turn, call.Request);
+            case ControlCall call:
+                return Recovery.LeaseFence.RefusalOf(turn.State, call.Leases) is { } stale
+                    ? throw stale
+                    : ControlApi.Handle(turn, call.Request);
             case InitCluster init: ClusterInputs.Init(turn, init); break;
             case AddManager add: ManagerInputs.Add(turn, add.Manager); break;
             case ManagerReport report: ManagerInputs.Report(turn, report); break;

@@ -1,6 +1,7 @@
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
 using Skep.Errands.Membership;
+using Skep.Errands.Recovery;
 using Skep.Errands.Repositories;
 using Skep.Errands.Volumes;
 using Skep.Leader.Errands;
@@ -12,8 +13,10 @@ namespace Skep.Manager;
 /// <param name="Loads">Who measures loads; null: nothing is rebalanced or scaled.</param>
 /// <param name="Repositories">Who deploys the repositories that are followed; null: nobody.</param>
 /// <param name="Volumes">Null if volume records are confirmed only by hand.</param>
+/// <param name="Recovery">Null if the work of killed commands waits for a person.</param>
 public sealed record ManagerErrands(
-    FaultOutlet? Faults = null, ILoadSource? Loads = null, IRepositories? Repositories = null, VolumeConfirmer? Volumes = null)
+    FaultOutlet? Faults = null, ILoadSource? Loads = null, IRepositories? Repositories = null, VolumeConfirmer? Volumes = null,
+    IRecovery? Recovery = null)
 {
     internal IReadOnlyList<IErrand> Create(IReplica replica, Leadership leadership, TimeProvider time, ILoggerFactory loggers)
     {
@@ -26,6 +29,8 @@ public sealed record ManagerErrands(
             errands.Add(new FollowRepositories(Repositories, time));
         if (Volumes is not null)
             errands.Add(new ConfirmVolumes(Volumes, time));
+        if (Recovery is not null)
+            errands.Add(new ResolveAbandoned(Recovery, time));
         return errands;
     }
 }

@@ -19,13 +19,13 @@ public sealed class RootPreparation(IManager manager, RootChange change) : IMana
 
     public async Task<TReply> SubmitAsync<TReply>(Input<TReply> input, CancellationToken cancellation = default)
     {
-        if (input is not ControlCall { Request: UpdateClusterRequest { Spec.CaConfig: { } wanted } update }
+        if (input is not ControlCall { Request: UpdateClusterRequest { Spec.CaConfig: { } wanted } update } call
             || Store.Read(state => state.Cluster) is not { } present || present.Meta.Version.Index != update.ClusterVersion?.Index)
         {
             return await manager.SubmitAsync(input, cancellation).ConfigureAwait(false);
         }
         var prepared = update.Clone();
         prepared.RootCa = await change.PrepareAsync(present, wanted, cancellation).ConfigureAwait(false);
-        return await manager.SubmitAsync((Input<TReply>)(Input)new ControlCall(prepared), cancellation).ConfigureAwait(false);
+        return await manager.SubmitAsync((Input<TReply>)(Input)(call with { Request = prepared }), cancellation).ConfigureAwait(false);
     }
 }

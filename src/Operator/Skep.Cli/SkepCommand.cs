@@ -62,6 +62,7 @@ internal static class SkepCommand
         ];
         var root = Root(host, groups);
         root.Add(Follow.LeaderCommand.Create());
+        root.Add(Deploy.AbandonedCommand.Create());
         root.Add(ExecAgentCommand.Create());
         root.Add(ApplyGrantCommand.Create());
         OldSpelling.AddAll(root);

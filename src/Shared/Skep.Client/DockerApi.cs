@@ -119,15 +119,16 @@ public sealed class DockerApi : IDisposable
         return new(connection, RetryPolicy.NoWait, [connection]);
     }
 
-    /// <summary>The API behind a handler, such as a manager in a simulation. Timeouts are left to the handler.</summary>
+    /// <summary>The API behind a handler, such as a manager in a simulation.</summary>
     /// <param name="name">Stands for it in messages.</param>
-    /// <param name="retry">Null for <see cref="RetryPolicy.NoWait"/>.</param>
+    /// <param name="retry">Null for <see cref="RetryPolicy.NoWait"/>, and to leave timeouts to the handler.</param>
     public static DockerApi Connect(HttpMessageHandler handler, string name, RetryPolicy? retry = null)
     {
+        var timeout = retry is null ? Timeout.InfiniteTimeSpan : ApiConnection.DefaultTimeout;
         retry ??= RetryPolicy.NoWait;
         var connection = new ApiConnection([new(ManagerHandler.Local, handler)], [name], [], retry.Clock, (_, _) => { })
         {
-            Timeout = Timeout.InfiniteTimeSpan,
+            Timeout = timeout,
         };
         return new(connection, retry, [connection]);
     }

@@ -2,12 +2,10 @@ namespace Skep.Docker;
 
 /// <summary>Proves that a command still holds a lease. Skep's managers refuse a write whose tokens are not all current.</summary>
 /// <param name="ConfigId">The lease's config.</param>
-/// <param name="Token">The value of its <see cref="Label"/>.</param>
+/// <param name="Token">The value of its <see cref="LeaseLabels.Token"/>.</param>
 public sealed record LeaseToken(string ConfigId, string Token)
 {
     public const string Header = "Skep-Leases";
-
-    public const string Label = $"{RecordLabels.Prefix}{RecordLabels.Lease}.token";
 
     /// <summary>Begins the managers' error. Clients recognise it by these words.</summary>
     public const string Refusal = "this command's lock has expired";

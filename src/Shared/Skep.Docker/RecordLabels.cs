@@ -50,6 +50,9 @@ public static class RecordLabels
     /// <summary>The name of a lease's config.</summary>
     public static string LeaseOf(string kind, string subject) => NameOf(subject, $"{kind}.{Lease}");
 
+    /// <summary>The name of a release's config.</summary>
+    public static string ReleaseOf(string project, int number) => NameOf(project, FormattableString.Invariant($"{Release}-{number}"));
+
     /// <summary>The config's name. Config names are short and ignore case, so other subjects get a hash.</summary>
     public static string NameOf(string subject, string suffix)
     {

@@ -14,6 +14,15 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     public bool IsMixed => Text(".mixed") == "true";
 
+    /// <summary>Whether some of its changes may be applied, and others not.</summary>
+    public bool IsUnfinished => Outcome == "deploying" || IsMixed;
+
+    /// <summary>The services that it has removed, or was about to.</summary>
+    public IReadOnlyList<string> Removed => List(".removed");
+
+    /// <summary>Why the leader has not rolled it back.</summary>
+    public RecoveryDoubt Doubt => Enum.TryParse<RecoveryDoubt>(Text(".doubt"), out var doubt) ? doubt : RecoveryDoubt.None;
+
     public string Action => Text(".action");
 
     public int Restored => Count(".restored");
@@ -55,6 +64,14 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     /// <summary>Its services with x-backup.</summary>
     public IReadOnlyList<string> Backups => List(".backups");
+
+    /// <summary>The labels that change when the leader leaves it to a person.</summary>
+    public Dictionary<string, string> InDoubt(RecoveryDoubt doubt) => new()
+    {
+        [$"{RecordLabels.ReleaseNumber}.outcome"] = Outcome == "deploying" ? "interrupted" : Outcome,
+        [$"{RecordLabels.ReleaseNumber}.mixed"] = "true",
+        [$"{RecordLabels.ReleaseNumber}.doubt"] = $"{doubt}",
+    };
 
     private string Text(string name) => labels.GetValueOrDefault(RecordLabels.ReleaseNumber + name, "");
 

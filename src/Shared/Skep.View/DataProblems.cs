@@ -72,10 +72,12 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             $"if the rollback was interrupted, {Run.AsAdmin(stop.CommandFor(service.Stack))} finishes it")
         : null;
 
+    /// <param name="isLocked">Whether a running command holds a volume's lease. One of 0.2.0 holds none.</param>
     /// <returns>Null unless a skep volume command has left the service stopped, or may have.</returns>
-    internal Problem? Stopped(ServiceRow service) => _services.GetValueOrDefault(service.Id) is not { } own ? null
+    internal Problem? Stopped(ServiceRow service, Func<string, bool> isLocked) =>
+        _services.GetValueOrDefault(service.Id) is not { } own ? null
         : Restoring(own)
-            ?? (now - service.UpdatedAt > LongestPause && Paused(service.Id) is { } paused
+            ?? (now - service.UpdatedAt > (own.Volumes.Any(isLocked) ? LongestPause : LongestPause / 2) && Paused(service.Id) is { } paused
                 ? paused with { Since = service.UpdatedAt }
                 : null);
 

@@ -1,5 +1,6 @@
 using Skep.Simulation.Deployments.Checks;
 using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Interruptions;
 using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Engine;
 
@@ -25,6 +26,7 @@ internal sealed class Sequence
     private readonly FaultCount _counts = new();
     private readonly SimulatedCluster _cluster;
     private readonly Referee _referee;
+    private readonly SimulatedRecovery _leader;
     private readonly PlainDocker _docker;
     private readonly NodeFaults _nodes;
     private readonly Editor _editor;
@@ -42,6 +44,7 @@ internal sealed class Sequence
             if (mutant.Counts(invariant))
                 _loop.Fail(invariant, message);
         });
+        _leader = new(_cluster, api) { IsEnabled = false };
         _docker = new(_cluster, api);
         _nodes = new(_cluster, _docker, _counts);
         _editor = new(_random);
@@ -118,10 +121,29 @@ internal sealed class Sequence
     private async Task<Command> RunAsync(Command command)
     {
         await _referee.RunAsync(command);
+        if (command.Outcome == Outcome.Killed && !IsStock(_seed) && _referee.Commands.Count % 3 != 0)
+            await LeaveToLeaderAsync(command);
         if (OutcomeChecks.FlagsAskedBy(command) is not [_, ..] volumes || _random.Next(3) == 0)
             return command;
         _counts.Add("abandoned volumes");
         return await RunAsync(command.Abandoning(volumes));
+    }
+
+    /// <summary>Nobody repeats the killed command. The referee of other commands would not expect the leader to act beside them.</summary>
+    private async Task LeaveToLeaderAsync(Command killed)
+    {
+        var notes = _leader.Notes.Count;
+        _leader.BeginTerm();
+        _leader.IsEnabled = true;
+        await _loop.Delay(TimeSpan.FromMinutes(2));
+        if (!_leader.IsBusy && _leader.ProblemsOf(ComposeFile.Stack).Count == 0)
+            _referee.CheckWhole(killed);
+        while (_leader.IsBusy)
+            await _loop.Delay(TimeSpan.FromSeconds(5));
+        await _loop.Delay(TimeSpan.FromSeconds(1));
+        _leader.IsEnabled = false;
+        foreach (var note in _leader.Notes.Skip(notes))
+            _counts.Add($"killed, and {note.What}");
     }
 
     private Command Disturbed(ComposeFile? file, bool isRollback = false, int? to = null)

@@ -177,4 +177,9 @@ internal sealed class EventLoop : TaskScheduler
 }
 
 /// <summary>What was found to be wrong, and when.</summary>
-internal sealed record Violation(string Invariant, string Message, TimeSpan At);
+internal sealed record Violation(string Invariant, string Message, TimeSpan At)
+{
+    /// <summary>Adds the end of a trace to the message.</summary>
+    public Violation With(StringWriter trace) =>
+        this with { Message = $"{Message}\n{string.Join('\n', trace.ToString().Split('\n').TakeLast(60))}" };
+}

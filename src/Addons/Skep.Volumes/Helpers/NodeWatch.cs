@@ -1,4 +1,3 @@
-using Skep.Stacks;
 using Skep.Work;
 
 namespace Skep.Volumes.Helpers;

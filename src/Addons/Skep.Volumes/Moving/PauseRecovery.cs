@@ -34,6 +34,16 @@ public sealed class PauseRecovery(VolumeContext context)
         }
     }
 
+    /// <summary>The same for the leader.</summary>
+    public async Task<RecoveryOutcome> RunForLeaderAsync(IReadOnlySet<string> volumes, CancellationToken cancellation)
+    {
+        await RunAsync(volumes, cancellation);
+        var left = await FindAsync(volumes, cancellation);
+        return left.Count == 0 ? new(true, "the leader has ended its pause")
+            : left.Any(pause => pause.Phase == VolumePhase.Swapping) ? RecoveryOutcome.Of(RecoveryDoubt.ReplacedData, "it may be half restored")
+            : new(false, "another command has taken over");
+    }
+
     /// <param name="leases">Those of the volumes.</param>
     /// <returns>What has become of each pause, for the user.</returns>
     internal async Task<IReadOnlyList<string>> ResumeAsync(IReadOnlySet<string> volumes, Leases leases)

@@ -1,4 +1,3 @@
-using Skep.Stacks;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
 using Skep.Work;

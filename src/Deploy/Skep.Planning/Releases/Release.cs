@@ -27,6 +27,12 @@ public sealed record Release(string Project, int Number)
     /// <summary>Whether it did not succeed, and some of its changes may not be undone.</summary>
     public bool IsMixed { get; init; }
 
+    /// <summary>The services that it has removed, or was about to. Nothing else tells that from a removal by hand.</summary>
+    public IReadOnlyList<string> Removed { get; init; } = [];
+
+    /// <summary>Why the leader has not rolled it back after its command was killed.</summary>
+    public RecoveryDoubt Doubt { get; init; }
+
     public string Action { get; init; } = Deploy;
 
     /// <summary>The release that a rollback restored; 0 for other actions.</summary>
@@ -57,7 +63,7 @@ public sealed record Release(string Project, int Number)
     /// <remarks>Secrets and large configs have a name but no content.</remarks>
     public Deployment? Content { get; init; }
 
-    public string ConfigName => RecordLabels.NameOf(Project, FormattableString.Invariant($"{RecordLabels.Release}-{Number}"));
+    public string ConfigName => RecordLabels.ReleaseOf(Project, Number);
 
     public WantedService? FindService(string name) => Content?.Services.FirstOrDefault(service => service.Name == name);
 
@@ -69,6 +75,8 @@ public sealed record Release(string Project, int Number)
         {
             Outcome = labels.Outcome,
             IsMixed = labels.IsMixed,
+            Removed = labels.Removed,
+            Doubt = labels.Doubt,
             Action = labels.Action,
             Restored = labels.Restored,
             Previous = labels.Previous,
@@ -100,7 +108,8 @@ public sealed record Release(string Project, int Number)
             (".services", Names(_ => true)), (".idle", Names(spec => spec.Mode.Replicated?.Replicas == 0)),
             (".volumes", Names(spec => spec.Mounts().Any(VolumeLabels.IsNamed))), (".backups", Names(spec => VolumeLabels.HasSchedule(spec.Labels))),
             (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
-            (".notes", string.Join(' ', Notes)),
+            (".notes", string.Join(' ', Notes)), (".removed", string.Join(' ', Removed)),
+            (".doubt", Doubt == RecoveryDoubt.None ? "" : $"{Doubt}"),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

@@ -21,7 +21,8 @@ public static class ReleaseContent
     /// </summary>
     private const int MaxBytesWithConfigs = 100 * 1024;
 
-    public static byte[] Write(Deployment deployment)
+    /// <param name="journal">It loses its changes if they do not fit.</param>
+    public static byte[] Write(Deployment deployment, ReleaseJournal? journal = null)
     {
         var json = ToJson(deployment);
         // Outside ToJson, because another node alone makes no new release.
@@ -29,11 +30,26 @@ public static class ReleaseContent
             .Select(service => KeyValuePair.Create(service.Key, (JsonNode?)service.BindNode)));
         json["configData"] = new JsonObject(deployment.Configs.Where(config => config.Content.Length > 0)
             .Select(config => KeyValuePair.Create(config.Name, (JsonNode?)Convert.ToBase64String(config.Content))));
-        if (Pack(json) is { Length: <= MaxBytesWithConfigs } packed)
-            return packed;
-        json.Remove("configData");
+        if (Pack(json).Length > MaxBytesWithConfigs)
+            json.Remove("configData");
+        ReleaseJournal[] choices = journal is null ? [] : [journal, new(journal.Began, RecoveryDoubt.TooLarge, [])];
+        foreach (var choice in choices)
+        {
+            json["undo"] = ToJson(choice);
+            if (Pack(json) is { Length: <= MaxBytes } packed)
+                return packed;
+        }
+        json.Remove("undo");
         return Pack(json);
     }
+
+    /// <returns>Null if the data has none, or is damaged.</returns>
+    public static ReleaseJournal? ReadJournal(byte[] data) => Read(data, json => json["undo"] is not { } undo ? null : new ReleaseJournal(
+        (long?)undo["began"] ?? throw new JsonException(),
+        Enum.Parse<RecoveryDoubt>(Text(undo["doubt"])),
+        List(undo["changes"], change => (SpecIn(change["former"]), SpecIn(change["wanted"])) is var (former, wanted) and not (null, null)
+            ? new ServiceChange(former, wanted)
+            : throw new JsonException())));
 
     public static bool AreEqual(Deployment? first, Deployment second) =>
         first is not null && second is not null && JsonNode.DeepEquals(ToJson(first), ToJson(second));
@@ -48,7 +64,10 @@ public static class ReleaseContent
     }
 
     /// <returns>Null if the data is damaged.</returns>
-    internal static Deployment? Read(string project, byte[] data)
+    internal static Deployment? Read(string project, byte[] data) => Read(data, json => FromJson(project, json));
+
+    private static T? Read<T>(byte[] data, Func<JsonNode, T?> convert)
+        where T : class
     {
         try
         {
@@ -58,7 +77,7 @@ public static class ReleaseContent
             for (int count; expanded.Length < MaxExpandedBytes && (count = gzip.Read(buffer)) > 0;)
                 expanded.Write(buffer, 0, count);
             expanded.Position = 0;
-            return FromJson(project, JsonNode.Parse(expanded) ?? throw new JsonException());
+            return convert(JsonNode.Parse(expanded) ?? throw new JsonException());
         }
         catch (Exception e) when (e is InvalidDataException or JsonException or InvalidOperationException
             or ArgumentException or FormatException)
@@ -86,6 +105,16 @@ public static class ReleaseContent
             ["data"] = Array(service.Data, source => source),
         }),
     };
+
+    private static JsonObject ToJson(ReleaseJournal journal) => new()
+    {
+        ["began"] = journal.Began,
+        ["doubt"] = $"{journal.Doubt}",
+        ["changes"] = Array(journal.Changes, change =>
+            new JsonObject { ["former"] = Serialize(change.Former), ["wanted"] = Serialize(change.Wanted) }),
+    };
+
+    private static ServiceSpec? SpecIn(JsonNode? node) => node is null ? null : Deserialize<ServiceSpec>(node);
 
     private static Deployment FromJson(string project, JsonNode json) => new()
     {

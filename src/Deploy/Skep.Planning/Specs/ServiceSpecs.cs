@@ -10,6 +10,14 @@ public static class ServiceSpecs
     public static T Copy<T>(T value) =>
         JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, GoJson.TypeOf<T>()), GoJson.TypeOf<T>())!;
 
+    /// <summary>See <see cref="ServiceStep.TakesOverRoutes"/>.</summary>
+    public static ServiceSpec WithoutRoutes(this ServiceSpec spec)
+    {
+        var copy = Copy(spec);
+        copy.Labels = copy.Labels?.Where(label => !Routes.RouteLabels.Matter(label.Key)).ToDictionary();
+        return copy;
+    }
+
     public static bool IsJob(this ServiceSpec spec) => spec?.Mode is { ReplicatedJob: not null } or { GlobalJob: not null };
 
     public static bool IsGlobal(this ServiceSpec spec) => spec?.Mode is { Global: not null } or { GlobalJob: not null };

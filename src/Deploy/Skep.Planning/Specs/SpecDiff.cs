@@ -40,6 +40,10 @@ public static class SpecDiff
         return [.. changes.OrderBy(change => change.Field != SpecFields.Image)];
     }
 
+    /// <summary>Whether two specs of a service differ in more than the replicas that the cluster decides.</summary>
+    public static bool IsChanged(ServiceSpec before, ServiceSpec now, ClusterFacts cluster) => Of(before, now, cluster).Any(change =>
+        !(change.IsReplicas && (Labels.HasAutomaticReplicas(now.Labels) || now.Name == BuiltInRegistry.Service)));
+
     /// <summary>Whether a task runs what its service has now.</summary>
     public static bool IsCurrent(SwarmTask task, Service service, ClusterFacts cluster)
     {

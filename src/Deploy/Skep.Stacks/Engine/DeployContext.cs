@@ -20,6 +20,9 @@ public sealed record DeployContext(DockerApi Api, TimeProvider Clock, IDeployPro
     /// <summary>Null if the nodes cannot be asked for the output of health checks.</summary>
     public Func<INodeEngines>? OpenEngines { get; init; }
 
+    /// <summary>Whether it cleans up after a killed command for the leader, which never tries a second time.</summary>
+    public bool IsRecovery { get; init; }
+
     /// <summary>When this command first saw each version of a lease. All its steps share this, so it waits only once.</summary>
     internal ConcurrentDictionary<(string Id, ulong Version), long> SeenLeases { get; } = [];
 
@@ -72,6 +75,9 @@ public sealed record DeployOptions
     /// <inheritdoc cref="PlanOptions.Replacement"/>
     public DataReplacement? Replacement { get; init; }
 
+    /// <summary>Whether a preparation stops the containers of docker compose.</summary>
+    public bool IsTakeover { get; init; }
+
     /// <summary>Whether the caller holds and renews the project's lease.</summary>
     public bool IsProjectLocked { get; init; }
 
@@ -106,6 +112,9 @@ public sealed class DeployFailedException(string message) : CommandException(mes
 
     /// <summary>Whether the release stays deployed, though one of its services lacks tasks.</summary>
     public bool IsDeployed { get; init; }
+
+    /// <summary>Whether the leader or another command has taken over, so that this one must undo nothing.</summary>
+    public bool HasLostLease { get; init; }
 
     /// <summary>The services that differ from the last successful release, or may.</summary>
     public IReadOnlyList<string> Differences { get; init; } = [];

@@ -74,7 +74,7 @@ public sealed class DeployEngine(DeployContext context)
         {
             return await PlanAndApplyAsync(project, activity, options, planAsync, begun, cancellation);
         }
-        catch (Exception e) when (e is not DeployFailedException { IsDeployed: true })
+        catch (Exception e) when (e is not (DeployFailedException { IsDeployed: true } or DeployFailedException { HasLostLease: true }))
         {
             foreach (var preparation in begun.Distinct().Reverse())
                 await preparation.UndoAsync();
@@ -89,23 +89,26 @@ public sealed class DeployEngine(DeployContext context)
         await using var leases = new Leases(context, activity);
         var registries = new Registries(context);
         var loop = new PlanLoop(context, project, options, leases, registries);
-        if (!options.IsProjectLocked && await leases.HolderAsync(project, cancellation) is { } holder)
-        {
-            if (options.IsDryRun)
-                context.Progress.Report($"note: {holder} is changing {project}, so this plan may be outdated");
-            else
-                await leases.LockProjectAsync(project, options.Timeout, cancellation);
-        }
+        var holder = options.IsProjectLocked ? null : await leases.HolderAsync(project, cancellation);
+        if (holder is not null && options.IsDryRun)
+            context.Progress.Report($"note: {holder} is changing {project}, so this plan may be outdated");
+        else if (holder is not null)
+            await leases.WaitForProjectAsync(project, options.Timeout, cancellation);
 
         // The user may take long to answer, so the plan is made again under the leases.
         for (DeployPlan? approved = null; ;)
         {
             var (plan, cluster) = await planAsync(loop);
+            var isFinal = true;
             if (approved?.IsSameAs(plan) != true || plan.Refusals.Any())
             {
+                // Nothing renews them while the user is asked.
+                await leases.ReleaseAsync();
                 if (approved is not null)
                     context.Progress.Report($"{project} has changed meanwhile. The new plan:");
                 await ShowAsync(plan, options.Preparations, cancellation);
+                foreach (var service in loop.Paused)
+                    context.Progress.Report($"note: skep volume has stopped {service.Spec.Name}, which is started again first");
                 if (options.IsDryRun)
                     return plan;
                 await options.Approve(plan, cancellation);
@@ -114,16 +117,19 @@ public sealed class DeployEngine(DeployContext context)
                     begun.Add(preparation);
                     await preparation.RunAsync(plan, cancellation);
                 }
-                if (plan is { IsEmpty: true, HasRecords: false }
+                if (plan is { IsEmpty: true, HasRecords: false } && loop.Paused.Count == 0
                     && (options.KeepReleases ?? cluster.Releases.Latest?.Keep) == cluster.Releases.Latest?.Keep)
+                {
+                    // Otherwise every later command would wait for an expired lease again.
+                    if (holder is not null)
+                        await leases.LockProjectAsync(project, options.Timeout, cancellation);
                     return plan with { Number = cluster.Releases.Current?.Number ?? 0 };
-                approved = plan;
-                await LockAsync(leases, plan, options, cancellation);
+                }
+                (approved, isFinal) = (plan, false);
             }
-            else if (!await LockAsync(leases, plan, options, cancellation))
-            {
+            isFinal &= !await loop.ResumeAsync(cancellation);
+            if (!await LockAsync(leases, plan, options, cancellation) && isFinal)
                 return await new ReleaseRun(context, plan, cluster, options, leases, registries).RunAsync(cancellation);
-            }
         }
     }
 

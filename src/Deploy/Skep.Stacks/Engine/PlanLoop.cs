@@ -3,6 +3,7 @@ using Skep.Planning;
 using Skep.Planning.Checks;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Engine;
@@ -20,6 +21,22 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
     private readonly ClusterReader _reader = new(context, project);
     private readonly Dictionary<string, VolumeSearch> _searches = [];
     private int _searchedBeforeRelease;
+    private bool _hasResumed;
+
+    /// <summary>The services that a volume command has stopped. The last plan assumes that they run again.</summary>
+    public IReadOnlyList<Types.Service> Paused { get; private set; } = [];
+
+    /// <summary>For an approved plan: starts <see cref="Paused"/>, unless their command still runs.</summary>
+    /// <returns>Whether there were any, so that the plan must be made again.</returns>
+    public async Task<bool> ResumeAsync(CancellationToken cancellation)
+    {
+        _hasResumed = Paused.Count > 0;
+        if (!_hasResumed)
+            return false;
+        await leases.ReleaseAsync();
+        await options.Volumes!.ResumeAsync(Paused.SelectMany(service => service.Spec.TaskTemplate.Sources()).ToHashSet(), cancellation);
+        return true;
+    }
 
     /// <param name="restores">The release that a rollback restores; null for a deployment.</param>
     public async Task<(DeployPlan Plan, ClusterFacts Cluster)> PlanAsync(
@@ -81,12 +98,14 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
     /// <summary>A deployment would start a service while its data is being copied, or before its record is confirmed.</summary>
     private async Task<ClusterFacts> ReadUnpausedAsync(Deployment deployment, CancellationToken cancellation)
     {
-        var access = options.IsDryRun ? null : options.Volumes;
+        var access = _hasResumed ? null : options.Volumes;
+        Paused = [];
         for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
         {
             var cluster = await _reader.ReadAsync(deployment, cancellation);
             var paused = deployment.Services.SelectMany(service => service.Data).SelectMany(cluster.UsersOf).Where(_ => access is not null)
-                .Concat(cluster.Services).Where(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true).ToList();
+                .Concat(cluster.Services).Where(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true)
+                .Distinct().ToList();
             if (paused.Count == 0)
             {
                 if (Unconfirmed(deployment, cluster) is not { } record || options.IsDryRun
@@ -94,10 +113,13 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
                     return cluster;
                 context.Progress.Waiting($"waiting until the nodes have confirmed which copy of {record.Volume} is current");
             }
+            else if (access is not null && ResumedServices.In(cluster, paused) is { } resumed)
+            {
+                Paused = paused;
+                return resumed;
+            }
             else if (access is not null)
             {
-                await leases.ReleaseAsync();
-                await access.ResumeAsync(paused.SelectMany(service => service.Spec.TaskTemplate.Sources()).ToHashSet(), cancellation);
                 access = null;
             }
             else

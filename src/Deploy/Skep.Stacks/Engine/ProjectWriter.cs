@@ -15,7 +15,12 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
 
     private readonly DockerApi _api = context.Api;
     private readonly ClusterReader _reader = new(context, project);
-    private readonly string _began = context.Clock.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>The value of <see cref="Labels.Deployed"/> in the services that it writes.</summary>
+    public long Began { get; set; } = context.Clock.GetUtcNow().ToUnixTimeSeconds();
+
+    /// <summary>Gets a service's name before it is removed.</summary>
+    public Func<string, Task> Removing { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>The names of the services that it has created, updated or removed, or may have.</summary>
     public HashSet<string> Written { get; } = [];
@@ -82,7 +87,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         for (var attempt = 1; ; attempt++)
         {
             var present = await _api.Services.FindAsync(expected.ID, cancellation);
-            if (present is null || IsChanged(expected.Spec, present.Spec, cluster))
+            if (present is null || SpecDiff.IsChanged(expected.Spec, present.Spec, cluster))
                 throw new CommandException(
                     $"somebody else has {(present is null ? "removed" : "changed")} {spec.Name} during the deployment");
             if (Labels.IsScaled(spec.Labels) && spec.KeepsReplicasOf(present.Spec))
@@ -106,6 +111,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
 
     public async Task RemoveAsync(string service, string id, CancellationToken cancellation)
     {
+        await Removing(service);
         await leases.KeepAsync(cancellation);
         Written.Add(service);
         await _api.Services.EnsureDeletedAsync(id, cancellation);
@@ -134,11 +140,6 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         }
     }
 
-    /// <summary>Whether two specs of a service differ in more than the replicas that the cluster decides.</summary>
-    public static bool IsChanged(Types.ServiceSpec before, Types.ServiceSpec now, ClusterFacts cluster) =>
-        SpecDiff.Of(before, now, cluster).Any(change =>
-            !(change.IsReplicas && (Labels.HasAutomaticReplicas(now.Labels) || now.Name == Docker.BuiltInRegistry.Service)));
-
     private async Task WriteAsync(Func<Task> write, CancellationToken cancellation)
     {
         await leases.KeepAsync(cancellation);
@@ -150,7 +151,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         Types.ServiceSpec wanted, CancellationToken cancellation)
     {
         var spec = ServiceSpecs.Copy(wanted);
-        (spec.Labels ??= [])[Labels.Deployed] = _began;
+        (spec.Labels ??= [])[Labels.Deployed] = Began.ToString(CultureInfo.InvariantCulture);
         var configs = await _api.Configs.ListAnyAsync(Filter.Name, spec.ConfigNames(), cancellation);
         var secrets = await _api.Secrets.ListAnyAsync(Filter.Name, spec.SecretNames(), cancellation);
         static CommandException Removed(string what) => new($"somebody has removed the {what} during the deployment");

@@ -11,7 +11,7 @@ namespace Skep.Stacks.Engine;
 
 /// <summary>
 /// Carries out an approved plan under its leases: records the release, applies it, and undoes it if it fails. A run that
-/// is killed leaves only what it has done, and the next one continues from there.
+/// is killed leaves only what it has done, and the next one continues from there. See also <see cref="ReleaseRecovery"/>.
 /// </summary>
 /// <param name="before">The cluster as the plan saw it.</param>
 internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, ClusterFacts before,
@@ -78,7 +78,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         foreach (var killed in _releases.All.Where(release => release.Outcome == Release.Deploying))
             await SaveAsync(killed with { Outcome = Release.Interrupted, IsMixed = true }, cancellation);
         foreach (var adopted in plan.Adopted)
-            await CreateAsync(adopted, cancellation);
+            await CreateAsync(adopted, ReleaseContent.Write(adopted.Content!), cancellation);
         // Only now is it known which jobs do not end. See Release.RunningJobs.
         var servers = before.Services.Except(plan.RunningMigrations).Where(before.IsRunningJob)
             .Select(service => service.Spec.Name).ToList();
@@ -110,9 +110,22 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Notes = PlanNotes.ToRemember(plan),
             Content = plan.Record,
         };
-        await CreateAsync(release, cancellation);
+        // Whatever the clocks say, no service may seem to have been written by this release already.
+        for (_writer.Began = release.Time.ToUnixTimeSeconds(); before.Services.Any(Journal().HasWritten);)
+            _writer.Began++;
+        var data = ReleaseContent.Write(plan.Record, Journal());
+        await leases.NoteReleaseAsync(LeaseLabels.DigestOf(data), cancellation);
+        await CreateAsync(release, data, cancellation);
+        _writer.Removing = NoteRemovalAsync;
         return release;
     }
+
+    private ReleaseJournal Journal() => ReleaseJournal.Of(plan, before, _writer.Began, options.IsTakeover);
+
+    private Task NoteRemovalAsync(string service) =>
+        before.FindService(service) is not null && _releases.Latest is { } release && !release.Removed.Contains(service)
+            ? SaveAsync(release with { Removed = [.. release.Removed, service] }, CancellationToken.None)
+            : Task.CompletedTask;
 
     private async Task<CommandException?> ApplyAsync(CancellationToken cancellation)
     {
@@ -132,11 +145,11 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             (isInterrupted ? "interrupted" : failure.Message.TrimEnd('.'), (failure as CommandException)?.Details ?? []);
         try
         {
-            if (failure is LeaseLostException)
-                throw new CommandException("another command now holds the lock, and may be deploying");
+            if (failure is LeaseLostException lost)
+                throw lost;
             var ended = release is null ? null : release with { Outcome = isInterrupted ? Release.Interrupted : Release.Failed };
             if (ended is not null)
-                await SaveAsync(ended with { IsMixed = true }, CancellationToken.None);
+                await SaveAsync(ended with { IsMixed = true, Removed = _releases.Latest!.Removed }, CancellationToken.None);
             var damaged = await _untried.FailAsync(cancellation);
             await RestoreAsync(waits: !isInterrupted && !cancellation.IsCancellationRequested);
             // What ran before may itself have been half a release.
@@ -160,9 +173,12 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
                     .Union(_releases.Current?.Content?.Services.Select(service => service.Name) ?? [])
                     .Order(StringComparer.Ordinal),
             ];
-            var remedy = $"Check these services, or deploy again: {string.Join(", ", unknown)}";
-            return new($"{reason}. Not rolled back: {e.Message.TrimEnd('.')}. {remedy}")
+            var state = e is LeaseLostException
+                ? $"This command has lost its lock, and changes nothing more. To see what runs: skep releases {plan.Project}"
+                : $"Not rolled back: {e.Message.TrimEnd('.')}";
+            return new($"{reason}. {state}. Check these services, or deploy again: {string.Join(", ", unknown)}")
             {
+                HasLostLease = e is LeaseLostException,
                 Details = details,
                 Differences = unknown,
             };
@@ -223,10 +239,10 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         }
     }
 
-    private async Task CreateAsync(Release release, CancellationToken cancellation)
+    private async Task CreateAsync(Release release, byte[] data, CancellationToken cancellation)
     {
         await leases.KeepAsync(cancellation);
-        await _store.CreateAsync(release, cancellation);
+        await _store.CreateAsync(release, data, cancellation);
         _releases = _releases.With(release);
     }
 

@@ -2,7 +2,6 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
-using Skep.Routes;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Engine;
@@ -154,7 +153,7 @@ internal sealed class Rollout(
         var isNew = step.Action is ServiceAction.Create or ServiceAction.Replace;
         if (isNew)
             await writer.CreateAsync(
-                step.TakesOverRoutes ? WithoutRoutes(step.Spec) : step.Spec, plan.Release.Networks, cancellation);
+                step.TakesOverRoutes ? step.Spec.WithoutRoutes() : step.Spec, plan.Release.Networks, cancellation);
         else
             await writer.UpdateAsync(step.Present!, step.Spec, step.ForcesRestart, cluster, cancellation);
         _wait.Expect(await ReadAsync(step, cancellation));
@@ -165,13 +164,6 @@ internal sealed class Rollout(
     private async Task<Types.Service> ReadAsync(ServiceStep step, CancellationToken cancellation) =>
         await context.Api.Services.FindAsync(step.Name, cancellation)
         ?? throw new CommandException($"somebody has removed {step.Name} during the deployment");
-
-    private static Types.ServiceSpec WithoutRoutes(Types.ServiceSpec spec)
-    {
-        var copy = ServiceSpecs.Copy(spec);
-        copy.Labels = copy.Labels!.Where(label => !RouteLabels.Matter(label.Key)).ToDictionary();
-        return copy;
-    }
 
     private async Task RemoveAsync(Types.Service service, CancellationToken cancellation)
     {

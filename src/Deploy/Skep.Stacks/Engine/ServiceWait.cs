@@ -126,7 +126,7 @@ internal sealed class ServiceWait(
     }
 
     private bool IsChanged(ServiceStep step, Types.Service service) =>
-        ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
+        SpecDiff.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
 
     private List<Types.Service> StartingIn(IReadOnlyList<Types.Service> services, ILookup<string, Types.Task> tasks) =>
         [.. Fresh(services).Select(fresh => fresh.Service).Where(service => ServiceProgress.Of(service, tasks[service.ID], cluster).IsStarting)];

@@ -2,6 +2,7 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Checks;
 using Skep.Planning.Projects;
+using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
@@ -77,6 +78,10 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             throw new CommandException($"the volumes of {project} have changed meanwhile, so nothing was removed. Try again");
 
         await RemoveServicesAsync(plan.Cluster, leases, cancellation);
+        // The health report would go on blaming that release for the missing services.
+        if (await new ReleaseStore(_api).ReadAsync(project, cancellation) is { Latest: { } last } && last.Outcome != Release.Succeeded
+            && (last.Removed.Count > 0 || last.Doubt != RecoveryDoubt.None))
+            await new ReleaseStore(_api).UpdateAsync(last with { Removed = [], Doubt = RecoveryDoubt.None }, cancellation);
         await UntilStoppedAsync([.. plan.Stopping], "the containers of removed services", leases, cancellation);
         foreach (var one in plan.Objects)
             await RemoveAsync(one, leases, cancellation);

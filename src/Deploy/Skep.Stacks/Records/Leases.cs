@@ -19,6 +19,15 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     public Task<bool> LockProjectAsync(string project, TimeSpan timeout, CancellationToken cancellation) =>
         AcquireAsync(new(context, Project, project), timeout, cancellation);
 
+    /// <summary>Waits until the project's lease is free or has expired, and does not take it.</summary>
+    public Task WaitForProjectAsync(string project, TimeSpan timeout, CancellationToken cancellation) =>
+        new Lease(context, Project, project).WaitAsync(timeout, PauseAsync, cancellation);
+
+    /// <summary>Lets the leader undo a release if this command is killed. It does nothing if the caller has locked the project.</summary>
+    /// <param name="digest">See <see cref="Docker.LeaseLabels.Release"/>.</param>
+    public Task NoteReleaseAsync(string digest, CancellationToken cancellation) =>
+        _held.Find(lease => lease.Kind == Project)?.NoteReleaseAsync(digest, cancellation) ?? Task.CompletedTask;
+
     /// <summary>
     /// Locks the short-lived services of one of Skep's own stacks. Its other services can be deployed meanwhile.
     /// </summary>

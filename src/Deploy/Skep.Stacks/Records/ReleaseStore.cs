@@ -25,10 +25,16 @@ public sealed class ReleaseStore(DockerApi api)
     public async Task<IReadOnlyList<string>> ProjectsAsync(CancellationToken cancellation) =>
         [.. (await ReadAllAsync(cancellation)).Select(release => release.Project).Distinct().Order(StringComparer.Ordinal)];
 
-    internal async Task CreateAsync(Release release, CancellationToken cancellation)
+    /// <returns>Null if the release's data is not that of the digest. See <see cref="LeaseLabels.Release"/>.</returns>
+    internal async Task<(Release Release, ReleaseJournal? Journal)?> FindAsync(string name, string digest, CancellationToken cancellation) =>
+        await api.ConfigRecords.FindAsync(name, cancellation) is { Spec: { Data: { } data } config } && LeaseLabels.DigestOf(data) == digest
+        && Release.Parse(config) is { Content: not null } release
+            ? (release, ReleaseContent.ReadJournal(data))
+            : null;
+
+    internal async Task CreateAsync(Release release, byte[] data, CancellationToken cancellation)
     {
-        if (await RecordConfigs.TryWriteAsync(api, present: null, release.ConfigName, release.ToLabels(),
-            ReleaseContent.Write(release.Content!), cancellation) is null)
+        if (await RecordConfigs.TryWriteAsync(api, present: null, release.ConfigName, release.ToLabels(), data, cancellation) is null)
             throw new CommandException(
                 $"cannot record release {release.Number} of {release.Project}: a config named {release.ConfigName} exists. "
                 + $"See: docker config inspect {release.ConfigName}");

@@ -47,7 +47,9 @@ internal sealed class Askers(ServerTls? tls, ISwarmInfo swarm)
     {
         var address = http.Connection.RemoteIpAddress ?? throw new InvalidOperationException("the connection came by no known address");
         var token = http.Request.Headers.Authorization.ToString().Split(' ', 2) is ["Bearer" or "bearer", var given] ? given.Trim() : "";
-        if ((tls is null ? Asker.Of(certificate: null, address) : await tls.AdmitAsync(http, token)) is { } asker)
+        if (tls is null)
+            return Asker.Of(certificate: null, address) with { Credential = Credentials.Host };
+        if (await tls.AdmitAsync(http, token) is { } asker)
             return asker;
         http.Response.Headers.Connection = "close";
         throw new ApiException(401, http.Connection.ClientCertificate is null && token.Length == 0
@@ -59,7 +61,7 @@ internal sealed class Askers(ServerTls? tls, ISwarmInfo swarm)
     private static Asker OfSocket(HttpContext http)
     {
         if (http.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
-            return Asker.Somebody;
+            return Asker.Somebody with { Credential = Credentials.Host };
         // A connection may bring thousands of requests.
         var items = http.Features.Get<IConnectionItemsFeature>()?.Items;
         if (items?.TryGetValue(typeof(Peer), out var known) != true)
@@ -68,7 +70,9 @@ internal sealed class Askers(ServerTls? tls, ISwarmInfo swarm)
             items?[typeof(Peer)] = known;
         }
         var peer = (Peer)known!;
-        return peer.IsThisProcess && http.Request.Headers[Asker.Header].ToString() is { Length: > 0 } asker ? Asker.Parse(asker) : new Asker(peer.User, null);
+        return peer.IsThisProcess && http.Request.Headers[Asker.Header].ToString() is { Length: > 0 } asker
+            ? Asker.Parse(asker)
+            : new Asker(peer.User, null) { Credential = Credentials.Host };
     }
 
     private static Peer PeerOf(Socket socket)

@@ -21,6 +21,6 @@ internal sealed record TlsUsers(IEnumerable<X509Certificate2> Certificates, Stan
         return Find(listed => PersonCertificate.TokenUnitOf(listed) == unit, now);
     }
 
-    private X509Certificate2? Find(Func<X509Certificate2, bool> matches, DateTimeOffset now) =>
+    public X509Certificate2? Find(Func<X509Certificate2, bool> matches, DateTimeOffset now) =>
         Certificates.FirstOrDefault(listed => matches(listed) && now >= listed.NotBefore && now <= listed.NotAfter);
 }

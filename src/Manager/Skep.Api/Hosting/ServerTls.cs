@@ -32,6 +32,8 @@ public sealed class ServerTls
     /// <summary>If the state lists users, those in the CA file do not count.</summary>
     public ReplicatedUsers? Users { get; set; }
 
+    internal TlsUsers FileUsers => new(_files.Authorities, _files.IsCopy ? Standing.Unknown : Standing.Confirmed);
+
     /// <param name="caFile">The CA certificates that sign client certificates, in PEM.</param>
     /// <param name="certFile">The server's certificate, followed by its intermediates, in PEM.</param>
     /// <param name="keyFile">The unencrypted private key of the certificate, in PEM.</param>
@@ -54,7 +56,7 @@ public sealed class ServerTls
     {
         var (client, address) = (http.Connection.ClientCertificate, http.Connection.RemoteIpAddress);
         if (client is not null && !TlsUsers.IsPersonal(client))
-            return Asker.Of(client, address);
+            return Asker.Of(client, address) with { Credential = Credentials.Of(client) };
         if (client is null && token.Length == 0)
             return null;
         var users = ListedUsers(isConfirmed: Users is not null && await Users.ConfirmAsync(http.RequestAborted));
@@ -62,8 +64,11 @@ public sealed class ServerTls
             return null;
         if (_open.TryGetValue(http.Connection.Id, out var open))
             open.Client = user;
-        return Asker.Of(user, address) with { Standing = users.Standing };
+        return Asker.Of(user, address) with { Standing = users.Standing, Credential = Credentials.Of(user) };
     }
+
+    /// <summary>Whether a CA of the CA file has issued this certificate, and it is still valid.</summary>
+    internal bool Trusts(X509Certificate2 client) => IsTrusted(client, _files.Authorities, intermediates: null);
 
     /// <param name="asksForCertificate">False where a token says who may come in.</param>
     public void Configure(ListenOptions listen, bool asksForCertificate = true)
@@ -98,13 +103,13 @@ public sealed class ServerTls
 
     private TlsUsers ListedUsers(bool isConfirmed) => Users?.List is { } list
         ? new(list.Users.Select(user => user.Certificate), isConfirmed ? Standing.Confirmed : Standing.Unconfirmed)
-        : new(_files.Authorities, _files.IsCopy ? Standing.Unknown : Standing.Confirmed);
+        : FileUsers;
 
     private bool IsListed(X509Certificate2 user) => ListedUsers(isConfirmed: false).Find(user, DateTimeOffset.UtcNow) is not null;
 
     private void CloseIfRevoked(OpenConnection open)
     {
-        if (open.Client is { } client && !(TlsUsers.IsPersonal(client) ? IsListed(client) : IsTrusted(client, _files.Authorities, intermediates: null)))
+        if (open.Client is { } client && !(TlsUsers.IsPersonal(client) ? IsListed(client) : Trusts(client)))
             open.Connection.Abort(new ConnectionAbortedException("the client's certificate is no longer trusted"));
     }
 

@@ -48,6 +48,9 @@ public sealed class ApiContext
     /// <summary>The namespace in which the asker lives; empty for the whole cluster.</summary>
     public string Namespace => Asker.Permit.Namespace;
 
+    /// <summary>The tokens of the leases on which a write depends; empty for none.</summary>
+    public string Leases => Http.Request.Headers[LeaseToken.Header].ToString();
+
     /// <summary>If not, the handler finds no engine on this host.</summary>
     public bool MayUseEngine => _engineRefusal is null;
 

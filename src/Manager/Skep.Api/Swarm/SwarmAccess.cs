@@ -3,6 +3,7 @@ using Skep.Api.Swarm.Access;
 using Skep.History;
 using Skep.Leader;
 using Skep.Leader.Allocation;
+using Skep.Leader.Recovery;
 using Skep.State.Namespaces;
 
 namespace Skep.Api.Swarm;
@@ -102,9 +103,13 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
             refusal ??= Manager.Store.Read(state => OwnData.InUse(state, remove));
         if (request is Wire.CreateServiceRequest or Wire.UpdateServiceRequest)
             refusal ??= Manager.Store.Read(state => ProxyNames.RefusalOf(state, request));
+        Stamp(request, context.Asker);
+        var call = new ControlCall(request) { Leases = context.Leases };
         try
         {
-            return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), () => refusal is null ? CallAsync<TResponse>(request, context.Aborted) : throw refusal).ConfigureAwait(false);
+            return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), async () => refusal is null
+                ? (TResponse)await SubmitAsync(call, context.Aborted).ConfigureAwait(false)
+                : throw refusal).ConfigureAwait(false);
         }
         catch (ApiException e) when (space.Length > 0)
         {
@@ -126,8 +131,21 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
     private static ApiException NoNamespace(string space) => new(403,
         $"there is no namespace {space}. An admin can create it: skep namespace create {space}");
 
-    private async Task<TResponse> CallAsync<TResponse>(IMessage request, CancellationToken cancellation)
-        where TResponse : IMessage<TResponse> => (TResponse)await SubmitAsync(new ControlCall(request), cancellation).ConfigureAwait(false);
+    /// <summary>Replaces whatever stamp a lease was sent with.</summary>
+    private void Stamp(IMessage request, Asker asker)
+    {
+        var (id, lease) = request switch
+        {
+            Wire.CreateConfigRequest create => ("", create.Spec?.Annotations),
+            Wire.UpdateConfigRequest update => (update.ConfigId, update.Spec?.Annotations),
+            _ => ("", null),
+        };
+        if (lease?.Labels.GetValueOrDefault(RecordLabels.Kind) != RecordLabels.Lease)
+            return;
+        lease.Labels.Remove(LeaseLabels.Stamp);
+        if (asker.Credential is { } credential)
+            lease.Labels[LeaseLabels.Stamp] = Manager.Store.Read(state => new LeaseStamp(asker.Permit, credential).ToLabel(state, lease, id));
+    }
 
     /// <summary>Sends an input to the leader, and waits for its answer.</summary>
     /// <exception cref="ApiException">The request was refused. Code and message are stock's.</exception>

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Skep.Client;
+using Skep.Docker;
+using Skep.Docker.Access;
+using Skep.Errands.Recovery;
 using Skep.Errands.Repositories;
 using Skep.Leader.Errands;
 
@@ -11,8 +14,19 @@ namespace Skep.Daemon.Swarm;
 /// parsed in the manager's process.
 /// </summary>
 /// <param name="socket">Where this skepd serves the Docker API; null if it has no unix socket.</param>
-internal sealed class SkepProgram(string? socket) : IRepositories
+/// <param name="hasAccess">See <see cref="IRecovery.HasAccess"/>.</param>
+internal sealed class SkepProgram(string? socket, Func<string, bool> hasAccess) : IRepositories, IRecovery
 {
+    private static readonly TimeSpan s_recoveryTimeout = TimeSpan.FromHours(1);
+
+    public bool HasAccess(string credential) => hasAccess(credential);
+
+    public Task<RecoveryOutcome> RollBackAsync(Permit permit, string project, string digest, CancellationToken cancellation) =>
+        RecoverAsync(["release", "--", $"{permit}", project, digest], cancellation);
+
+    public Task<RecoveryOutcome> StartServicesAsync(IReadOnlyList<string> volumes, CancellationToken cancellation) =>
+        RecoverAsync(["volumes", "--", .. volumes], cancellation);
+
     public async Task<string> HeadAsync(ByteString settings, CancellationToken cancellation) =>
         (await RunAsync(settings, ["follow"], TimeSpan.FromMinutes(1), cancellation)).Trim();
 
@@ -24,6 +38,9 @@ internal sealed class SkepProgram(string? socket) : IRepositories
     public Task ConfirmVolumesAsync(IReadOnlyList<string> volumes, CancellationToken cancellation) =>
         RunAsync(ByteString.Empty, ["volume", "confirm", "--background", "--", .. volumes], TimeSpan.FromHours(1), cancellation);
 
+    private async Task<RecoveryOutcome> RecoverAsync(string[] arguments, CancellationToken cancellation) =>
+        RecoveryOutcome.Parse(await RunAsync(ByteString.Empty, ["abandoned", .. arguments], s_recoveryTimeout, cancellation));
+
     private async Task<string> RunAsync(ByteString settings, string[] arguments, TimeSpan limit, CancellationToken cancellation)
     {
         var beside = Path.Combine(AppContext.BaseDirectory, "skep");
@@ -31,6 +48,7 @@ internal sealed class SkepProgram(string? socket) : IRepositories
         // Compose files read variables, and skepd's settings are none of their business.
         foreach (var name in start.Environment.Keys.Where(name => name.Split('_')[0] is "SKEPD" or "DOCKER" or "COMPOSE" or "LISTEN" or "NOTIFY").ToList())
             start.Environment.Remove(name);
+        start.Environment.Remove("SKEP_MANAGERS");
         start.Environment["DOCKER_HOST"] = socket
             ?? throw new ErrandException(
                 "the leader serves no unix socket, which skep needs. Start skepd with -H unix://PATH");

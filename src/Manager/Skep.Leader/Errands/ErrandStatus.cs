@@ -18,6 +18,7 @@ public sealed record ErrandStatus(string Name, string Progress, int Failures, st
         "keeping the group of managers as the state has it" => "adding and removing managers",
         "following repositories" => "GitOps",
         "confirming volumes" => "checking which volume copies are current",
+        Docker.RecoveryNote.Job => "cleaning up after interrupted commands",
         _ => name,
     };
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Docker;
+using Skep.Leader.Recovery;
 using Skep.Leader.Scheduling;
 using Skep.Wire;
 
@@ -18,9 +19,20 @@ public static class RestoredRecords
             if (store.Read(state => decide(state).ToList()) is [_, ..] mutations)
                 store.Apply(new() { Format = 1, Time = SwarmTime.ToLog(now), Mutations = { mutations } });
         }
-        Apply(state => Recorded(state).Concat(Unrecorded(state, newId))
+        Apply(state => Recorded(state).Concat(Unrecorded(state, newId)).Concat(Leases(state))
             .Select(config => new Mutation { PutConfig = new() { Config = config } }));
         Apply(StopStartingTasks);
+    }
+
+    /// <summary>Their commands may have ended long ago, so the leader must not undo what they were doing.</summary>
+    private static IEnumerable<Config> Leases(ClusterState state)
+    {
+        foreach (var lease in state.Configs.Values.Where(AbandonedWork.IsHeldLease).OrderBy(lease => lease.Id, StringComparer.Ordinal))
+        {
+            var changed = lease.Clone();
+            changed.Spec.Annotations.Labels[LeaseLabels.Stamp] = LeaseStamp.Restored;
+            yield return changed;
+        }
     }
 
     /// <summary>Skep's own services copy their data from each other, and the helpers may need them.</summary>

@@ -8,6 +8,8 @@ namespace Skep.Client.Transport;
 /// <summary>Sends each request once, and turns its failure into an exception that says whether it may have taken effect.</summary>
 internal sealed class ApiConnection : IDisposable
 {
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+
     private readonly IReadOnlyList<ManagerHandler> _managers;
     private readonly IReadOnlyList<string> _names;
     private readonly Dictionary<string, string> _headers;
@@ -28,7 +30,7 @@ internal sealed class ApiConnection : IDisposable
     }
 
     /// <summary>For one request.</summary>
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
     /// <summary>The place of the manager in use.</summary>
     public int Current => _any?.Current ?? 0;

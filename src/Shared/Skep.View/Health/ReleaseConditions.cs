@@ -8,6 +8,8 @@ internal sealed class ReleaseConditions(HealthFacts facts)
     /// <summary>The tasks of more nodes are not looked at. The nodes' own condition is bad then.</summary>
     private const int MaxSilentNodes = 100;
 
+    private static readonly TimeSpan s_lossReported = TimeSpan.FromDays(1);
+
     /// <summary>By service ID.</summary>
     private readonly ILookup<string,
         string> _onSilentNodes = facts.Cluster.Silent.Take(MaxSilentNodes).SelectMany(node => facts.TasksOnNode(node.Id))
@@ -18,7 +20,14 @@ internal sealed class ReleaseConditions(HealthFacts facts)
     public static IEnumerable<Condition> Judge(HealthFacts facts) => new ReleaseConditions(facts).All();
 
     private IEnumerable<Condition> All() => facts.Applications.SelectMany(application =>
-        application.Key.Length > 0 ? [Of(application.Key, [.. application])] : OfAddons(application));
+        application.Key.Length > 0 ? [Of(application.Key, [.. application])] : OfAddons(application))
+        .Concat(facts.Releases.Projects.Where(HasLostServices).Select(project => Of(project, [])));
+
+    /// <summary>A project without services has usually been removed on purpose, and docker stack rm leaves its releases.</summary>
+    private bool HasLostServices(string project) => !facts.Applications.Contains(project) && !facts.Releases.IsLocked(project)
+        && facts.Releases.Of(project).First() is { Labels: { IsUnfinished: true } latest } row && facts.Now - row.EndedAt < s_lossReported
+        && (latest.Doubt == RecoveryDoubt.Takeover
+            || (latest.Removed.Count > 0 && facts.Releases.Current(project)?.Labels.Services.All(latest.Removed.Contains) == true));
 
     /// <summary>It belongs to one command, which reports its failure.</summary>
     private static bool IsVolumeHelper(ServiceRow service) => service.Stack == VolumeLabels.Stack && service.Name != VolumeLabels.Scheduler
@@ -39,7 +48,8 @@ internal sealed class ReleaseConditions(HealthFacts facts)
         [
             .. services.Where(service => !service.IsScheduled)
             .SelectMany(service => facts.Causes[service.Id]).Distinct<Problem>(ReferenceEqualityComparer.Instance),
-            .. services.Select(service => DataProblems.RollingBack(service) ?? facts.Data.Stopped(service)).OfType<Problem>(),
+            .. services.Select(service => DataProblems.RollingBack(service) ?? facts.Data.Stopped(service, facts.Releases.IsVolumeLocked))
+                .OfType<Problem>(),
             .. isLocked || latest is null ? [] : Differences(application, services, latest, current),
         ];
         var (running, wanted) = (services.Sum(service => service.IsJob ? 0 : service.Running), services.Sum(service => service.IsJob ? 0 : service.Wanted));
@@ -77,14 +87,23 @@ internal sealed class ReleaseConditions(HealthFacts facts)
             : Remedy.Of($"{Run.RollBackProject(project, current.Number).In(suffix)} restores release {current.Number}");
         if (latest.Outcome == "deploying" || latest.IsMixed)
         {
+            var doubt = latest.Labels.Doubt;
+            var deploy = Run.AsDeveloper($"skep deploy -p {project}").In(suffix);
             var (what, remedy) = latest.Action == "rollback"
                 ? ($"rollback of {application} to release {latest.Restored}",
                     Remedy.Of($"{Run.RollBackProject(project, latest.Restored).In(suffix)} finishes it"))
-                : ($"deployment of release {latest.Number} of {application}",
-                    Remedy.Of($"{Remedy.If(!restore.IsEmpty, $"{restore}; or ")}deploy again"));
+                : ($"deployment of release {latest.Number} of {application}", doubt switch
+                {
+                    RecoveryDoubt.FirstDeployment or RecoveryDoubt.Takeover =>
+                        Remedy.Of($"{deploy} finishes it; or {Run.AsDeveloper($"skep down -p {project}").In(suffix)} removes it"),
+                    RecoveryDoubt.Migration or RecoveryDoubt.NewImage or RecoveryDoubt.ReplacedData => Remedy.Of(
+                        $"{deploy} finishes it{Remedy.If(!restore.IsEmpty, $"; or {restore}, which may not suit the data as it is now")}"),
+                    _ => Remedy.Of($"{Remedy.If(!restore.IsEmpty, $"{restore}; or ")}deploy again"),
+                });
             yield return new(Cause.ReleaseInterrupted, Severity.Warning, subject,
                 $"The {what} was interrupted and not undone, "
-                + "so its services may be a mix of two releases.", remedy, latest.Time);
+                + (services.Count == 0 ? "and has left no service." : "so its services may be a mix of two releases.")
+                + (doubt == RecoveryDoubt.None ? "" : $" The leader did not roll it back, because {doubt.Reason()}."), remedy, latest.Time);
             yield break;
         }
         if (current is null)

@@ -41,6 +41,8 @@ internal sealed class ReleaseRecords
         _leases = [.. kinds[RecordLabels.Lease].Where(lease => now - lease.UpdatedAt < s_leaseAge).Select(lease => lease.Name)];
     }
 
+    public IEnumerable<string> Projects => _releases.Select(project => project.Key);
+
     /// <summary>The newest first.</summary>
     public IEnumerable<ReleaseRow> Of(string project) =>
         _releases[project].Select(RowOf).OrderByDescending(release => release.Number);
@@ -50,6 +52,9 @@ internal sealed class ReleaseRecords
     /// <summary>Whether a command is changing the project.</summary>
     public bool IsLocked(string project) => _leases.Count > 0 && HealthFacts.Split(project) is var (name, suffix)
         && _leases.Contains(RecordLabels.NameOf(name, $"project.{RecordLabels.Lease}") + suffix);
+
+    /// <summary>Whether a command is using a volume, whose services it may have stopped.</summary>
+    public bool IsVolumeLocked(string volume) => _leases.Contains(RecordLabels.LeaseOf(RecordLabels.Volume, volume));
 
     private static ReleaseRow RowOf(ConfigRow config)
     {

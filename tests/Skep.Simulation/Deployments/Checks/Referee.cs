@@ -71,6 +71,17 @@ internal sealed class Referee
             _everMounted.UnionWith(MountedBy(command));
     }
 
+    /// <summary>For a killed command's project that no problem names.</summary>
+    public void CheckWhole(Command killed)
+    {
+        var now = new Snapshot(_cluster);
+        var isDeployed = Releases.CurrentCommand == killed;
+        var differences = now.NamesWith(killed.Before.Specs)
+            .Select(name => now.SpecDifference(name, killed.Before.Specs.Find(name), leavesJobs: true)).OfType<string>();
+        if (!isDeployed && differences.FirstOrDefault() is { } difference)
+            _violated(Interruptions.Promise.WholeOrNamed, $"after {killed}: {difference}");
+    }
+
     private static IEnumerable<string> MountedBy(Command command) =>
         command.Target.Services.Select(service => service.Volume).OfType<string>();
 

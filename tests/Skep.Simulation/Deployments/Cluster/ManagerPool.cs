@@ -55,10 +55,15 @@ internal sealed class ManagerPool(SimulatedCluster cluster, Func<ApiRequest, Tas
     public int Writes { get; private set; }
 
     /// <param name="isAlive">The timers of a process that was killed never fire.</param>
-    public DockerApi Connect(Func<bool> isAlive) => DockerApi.ConnectToAny(
-        [.. Enumerable.Range(0, Managers).Select(manager =>
-            DockerApi.Connect(new ClientConnection(cluster, request => SendAsync(manager, request)), $"m{manager + 1}"))],
-        new(cluster.Clock.ForProcess(isAlive), RetryPolicy.DefaultTimeout, line => cluster.Trace.Note($"    {line}")));
+    public DockerApi Connect(Func<bool> isAlive) => Connect(cluster.Clock.ForProcess(isAlive));
+
+    public DockerApi Connect(TimeProvider clock)
+    {
+        var retry = new RetryPolicy(clock, RetryPolicy.DefaultTimeout, line => cluster.Trace.Note($"    {line}"));
+        DockerApi To(int manager) =>
+            DockerApi.Connect(new ClientConnection(cluster, request => SendAsync(manager, request)), $"m{manager + 1}", retry);
+        return DockerApi.ConnectToAny([.. Enumerable.Range(0, Managers).Select(To)], retry);
+    }
 
     /// <param name="manager">The one in use.</param>
     public void Begin(Outage outage, int manager = 0)

@@ -2,7 +2,6 @@ using Skep.Client;
 using Skep.Planning;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
-using Skep.Stacks;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;

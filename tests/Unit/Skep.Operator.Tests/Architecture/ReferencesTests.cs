@@ -18,7 +18,7 @@ public sealed class ReferencesTests
         ["Skep.Log"] = ["Skep.Raft", "Skep.Work"],
         ["Skep.History"] = ["Skep.Docker", "Skep.Routes", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Work"],
         ["Skep.Leader"] = ["Skep.Cron", "Skep.Docker", "Skep.State", "Skep.Wire", "Skep.Work"],
-        ["Skep.Errands"] = ["Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.State", "Skep.Wire", "Skep.Work"],
+        ["Skep.Errands"] = ["Skep.Docker", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Dispatch"] = ["Skep.Docker", "Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Security"] = ["Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Docker"] = [],
@@ -40,7 +40,8 @@ public sealed class ReferencesTests
         ["Skep.Stacks"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Routes", "Skep.View", "Skep.Work"],
         ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
-        ["Skep.Volumes"] = ["Skep.Client", "Skep.Cron", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Work"],
+        ["Skep.Volumes"] =
+            ["Skep.Client", "Skep.Cron", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Work"],
         ["Skep.Wrapper"] = ["Skep.Client", "Skep.Docker"],
         ["Skep.Capacity"] = ["Skep.Client", "Skep.Raft"],
         ["skep-lab"] =

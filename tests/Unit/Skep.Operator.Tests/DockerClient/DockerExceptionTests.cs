@@ -19,7 +19,8 @@ public sealed class DockerExceptionTests
     [InlineData(400, "node n1 is a cluster manager and is a member of the raft cluster. "
         + "It must be demoted to worker before removal", DockerError.StillManager)]
     [InlineData(503, "This node is not a swarm manager. Worker nodes can't be used", DockerError.NotManager)]
-    [InlineData(503, "The swarm does not have a leader.", DockerError.Other)]
+    [InlineData(503, "The swarm does not have a leader.", DockerError.Interrupted)]
+    [InlineData(400, "rpc error: code = FailedPrecondition desc = this command's lock has expired", DockerError.StaleLease)]
     [InlineData(404, "page not found", DockerError.UnknownRoute)]
     [InlineData(404, "service page not found", DockerError.Other)]
     public void The_cause_is_read_from_Dockers_message(int status, string message, DockerError cause) =>

@@ -194,6 +194,7 @@ public sealed class AnyManagerTests : IDisposable
                     ? new StreamContent(new Pipe().Reader.AsStream())
                     : new StringContent(isRefused ? """{"message":"This node is not a swarm manager."}""" : name),
             };
+            answer.Headers.Add("Api-Version", "1.41");
             if (isRefused || (IsUnavailable && path != "/_ping"))
                 answer.StatusCode = System.Net.HttpStatusCode.ServiceUnavailable;
             if (!IsOldWorker)

@@ -67,6 +67,8 @@ internal sealed partial class NodeVolumeEndpoints(SwarmAccess swarm, INodeVolume
         {
             if (swarm.Read(space: "", state => RefusalOf(context, new(state, permit), name)) is { } refusal)
                 throw refusal;
+            if (swarm.Read(space: "", state => Leader.Recovery.LeaseFence.RefusalOf(state, context.Leases)) is { } stale)
+                throw ControlRefusal.ToApi(stale);
             await Volumes.RemoveAsync(node.Id, VolumeLabels.StagingPrefix + volume, _ => false, context.Aborted);
             await Volumes.RemoveAsync(node.Id, volume, IsDisposable, context.Aborted);
             return true;

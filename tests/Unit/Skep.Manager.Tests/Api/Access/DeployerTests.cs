@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Skep.Client;
 using Skep.Client.Transport;
 using Skep.Docker;
 using Skep.Docker.Access;

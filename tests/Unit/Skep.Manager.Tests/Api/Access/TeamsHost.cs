@@ -1,6 +1,5 @@
 using System.Net;
 using Skep.Api.Engine;
-using Skep.Client;
 using Skep.Client.Transport;
 using Skep.Docker.Access;
 using Skep.State;
