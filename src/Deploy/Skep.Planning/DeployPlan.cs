@@ -153,6 +153,9 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
     /// <summary>It has its spec but not all its tasks, so the deployment waits for it.</summary>
     public bool IsUnfinished { get; init; }
 
+    /// <summary>How many of its tasks had no room before the deployment. As many may still wait for room afterwards.</summary>
+    public int Shortfall { get; init; }
+
     /// <summary>It is a job that has completed, and runs again because the plan gives the project other data.</summary>
     public bool IsDue { get; init; }
 

@@ -29,6 +29,9 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     /// <summary>Whether all missing tasks wait for room, which a negative priority accepts.</summary>
     public bool Yields { get; init; }
 
+    /// <summary>How many slots have nothing but tasks that wait for room, whatever their spec.</summary>
+    public int WithoutRoom { get; init; }
+
     /// <summary>How many tasks of a former spec still serve.</summary>
     public int Outdated { get; init; }
 
@@ -45,7 +48,7 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
         var slots = byVersion[true].GroupBy(SlotOf).ToList();
         var wanted = byVersion[true].Where(task => task.IsWanted()).ToList();
         var desired = spec.IsGlobal()
-            ? wanted.DistinctBy(SlotOf).Count()
+            ? slots.Count(slot => slot.Any(task => task.IsWanted()) || (spec.IsJob() && IsExhausted(slot, spec, cluster)))
             : (int)Math.Min(spec.Mode.ReplicatedJob?.TotalCompletions ?? spec.Replicas() ?? 1, int.MaxValue);
         var running = wanted.Where(task => task.IsRunning()).Select(task => task.ID).Order(StringComparer.Ordinal).ToList();
         var completed = spec.IsJob() ? byVersion[true].Count(task => task.Status.State == TaskState.Complete)
@@ -65,10 +68,10 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             IsUpdating = isUpdating,
             Outdated = byVersion[false].Count(task => task.IsRunning()),
             IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
-            HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec)),
-            IsStuck = isUpdating
-                && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != TaskState.Running
-                && cluster.FindNode(task.NodeID)?.Status.State == NodeState.Down),
+            HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec, cluster)),
+            IsStuck = isUpdating && byVersion[true].Any(task => LostTasks.WillNeverStart(task, cluster)),
+            WithoutRoom = byVersion.SelectMany(version => version).Where(task => task.IsWanted()).GroupBy(SlotOf)
+                .Count(slot => slot.All(task => task.Status.State == TaskState.Pending && TaskErrors.Parse(task.Status.Err).WaitsForRoom)),
             IsStarting = !spec.IsJob() && running.Count == 0 && !byVersion[true].Any(task => task.HasEnded())
                 && (wanted.Count == 0 ? desired > 0 : wanted.Exists(task => task.Status.Err.Length == 0)),
             IsReady = isReady,
@@ -83,14 +86,15 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     private static SwarmTask? LastEnded(IEnumerable<SwarmTask> slot) =>
         slot.Where(task => task.Status.State == TaskState.Complete || task.HasFailed()).MaxBy(task => task.CreatedAt?.ToDateTimeOffset());
 
-    private static bool IsExhausted(IEnumerable<SwarmTask> slot, ServiceSpec spec)
+    private static bool IsExhausted(IEnumerable<SwarmTask> slot, ServiceSpec spec, ClusterFacts cluster)
     {
         var policy = spec.TaskTemplate.RestartPolicy;
         var attempts =
             policy?.Condition == "none" ? 1 : policy?.MaxAttempts is > 0 and var retries ? retries + 1 : ulong.MaxValue;
         // A job also uses up an attempt when its node is lost or drained.
-        var failures = slot.Count(task =>
-            task.HasFailed() || (spec.IsJob() && task.Status.State is TaskState.Shutdown or TaskState.Orphaned));
-        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.Status.State != TaskState.Complete && (ulong)failures >= attempts;
+        bool IsGivenUp(SwarmTask task) =>
+            spec.IsJob() && (task.Status.State is TaskState.Shutdown or TaskState.Orphaned || LostTasks.IsLost(task, cluster));
+        return slot.All(task => task.HasEnded() || IsGivenUp(task)) && LastEnded(slot)?.Status.State != TaskState.Complete
+            && (ulong)slot.Count(task => task.HasFailed() || IsGivenUp(task)) >= attempts;
     }
 }

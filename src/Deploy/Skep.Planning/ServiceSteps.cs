@@ -36,7 +36,10 @@ internal static class ServiceSteps
         };
         if (wanted.RunsOnce && !step.IsServer && !isDue && (options.Restores is not null || HasRun(step, cluster)))
             return LeaveJob(step);
-        return (step.IsChange ? step : Resume(step, cluster)) with { IsReleased = IsReleased(step, cluster) };
+        var isReleased = IsReleased(step, cluster);
+        // Without either, an interrupted deployment has written the service, and what ran before that is unknown.
+        var shortfall = step.IsChange || isReleased ? ShortfallOf(present, step.Spec, cluster) : 0;
+        return (step.IsChange ? step : Resume(step, cluster)) with { IsReleased = isReleased, Shortfall = shortfall };
     }
 
     /// <summary>Has a job run although it is unchanged.</summary>
@@ -59,10 +62,21 @@ internal static class ServiceSteps
             IsServer = former.RunsOnce && wasReleased && before.IsRunningJob(before.FindService(former.Name)),
             Node = node is null ? null : NodeTraits.Of(node),
             IsStranded = node is { Status.State: NodeState.Down },
+            Shortfall = ShortfallOf(before.FindService(former.Name), spec, before),
         };
         if (former.RunsOnce && !step.IsServer)
             return LeaveJob(step);
         return step.IsChange ? step : Resume(step, cluster) with { IsUnfinished = !former.IsScheduled };
+    }
+
+    /// <summary>See <see cref="ServiceStep.Shortfall"/>. Fewer replicas must not cost a running task instead of a waiting one.</summary>
+    private static int ShortfallOf(Service? present, ServiceSpec wanted, ClusterFacts cluster)
+    {
+        if (present is null || wanted.IsJob() || !cluster.Tasks[present.ID].Any(task => task.Status.State == TaskState.Pending))
+            return 0;
+        var progress = ServiceProgress.Of(present, cluster.Tasks[present.ID], cluster);
+        var dropped = wanted.Replicas() is { } replicas && replicas < (ulong)progress.Desired ? progress.Desired - (int)replicas : 0;
+        return Math.Max(0, progress.WithoutRoom - dropped);
     }
 
     /// <summary>See <see cref="DueJobs"/>. After a rollback the label stays, so that rolling forward runs the newer job.</summary>

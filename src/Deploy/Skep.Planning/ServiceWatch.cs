@@ -39,6 +39,9 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
     /// <summary>Whether it will not become ready by waiting.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>The failures that a node explains do not count.</summary>
+    public NodeOutages Outages { get; } = new();
+
     /// <summary>Forgets the crashes so far. They may have been due to a service that had not been deployed yet.</summary>
     public void Restart() => _earlierFailures = null;
 
@@ -48,6 +51,9 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
     public bool Observe(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster, TimeSpan now, Readiness? readiness)
     {
         Progress = ServiceProgress.Of(service, tasks, cluster);
+        var isShort = IsNoWorseOff(service, readiness);
+        if (isShort)
+            Progress = Progress with { IsReady = true };
         if (_earlierFailures is null)
         {
             (_earlierFailures, _firstSeen) = ([.. Progress.Failed.Select(task => task.ID)], now);
@@ -55,7 +61,7 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
         }
         foreach (var task in Progress.Failed.Where(task => !_earlierFailures.Contains(task.ID)))
             _failures[task.ID] = task;
-        var isUp = Progress.Running.Count + Progress.Completed >= Progress.Desired
+        var isUp = isShort || Progress.Running.Count + Progress.Completed >= Progress.Desired
             || (step.Wanted.IsJob && Progress.Running.Count > 0);
         var hasNewTask = Progress.Running.Except(_running).Any() && Progress.Completed == 0 && _failures.Count > 0;
         (_upSince, _running) = (!isUp ? null : hasNewTask ? now : _upSince ?? now, Progress.Running);
@@ -63,10 +69,15 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
         var isRolledBack = step.IsChange && service.IsRolledBack();
         var isReady = !isRolledBack && IsReady(service, readiness, now);
         var keepsFailing = (!isAddon || now - _firstSeen > AddonGracePeriod) && _upSince is null
-            && _failures.Values.GroupBy(ServiceProgress.SlotOf).Any(FailsTooOften);
+            && _failures.Values.Where(task => !Outages.Explains(task)).GroupBy(ServiceProgress.SlotOf).Any(FailsTooOften);
         HasFailed = !isReady && (isRolledBack || Progress.IsPaused || Progress.HasGivenUp || keepsFailing);
         return isReady;
     }
+
+    /// <summary>Only a negative priority accepts that no task runs, and no service that depends on this one does.</summary>
+    private bool IsNoWorseOff(Service service, Readiness? readiness) => Progress is { IsUpdating: false, WithoutRoom: > 0 }
+        && Progress.Running.Count + Math.Min(Progress.WithoutRoom, step.Shortfall) >= Progress.Desired
+        && (Progress.Running.Count > 0 || (readiness is null && PriorityLabel.Of(service.Spec.Labels) < 0));
 
     private static bool FailsTooOften(IEnumerable<SwarmTask> slot) =>
         slot.Count() >= MaxCrashes || slot.Count(task => task.Status.State == TaskState.Rejected) >= MaxRejections;

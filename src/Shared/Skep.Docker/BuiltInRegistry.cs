@@ -26,6 +26,13 @@ public static class BuiltInRegistry
     /// <summary>Says how many replicas have a pushed image, and how many there are.</summary>
     public const string CopiesHeader = "Skep-Copies";
 
+    /// <summary>After a node has booted, its pulls may fail for this long: its replica and its routing mesh start first.</summary>
+    public static readonly TimeSpan StartTime = TimeSpan.FromSeconds(90);
+
+    /// <summary>Whether a task's error is a failed pull from this registry. Engines before 29.7 do not say why it has failed.</summary>
+    public static bool MayNotHaveAnswered(string? image, string error) =>
+        image?.StartsWith($"{Address}/", StringComparison.Ordinal) == true && TaskErrors.Classify(error) == TaskError.MissingImage;
+
     public static string PasswordOf(ReadOnlySpan<byte> key, string purpose) => Convert.ToHexStringLower(HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(purpose)));
 
     /// <summary>How the names of a namespace's repositories begin. No project has a dot in its name.</summary>

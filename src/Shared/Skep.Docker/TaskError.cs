@@ -83,6 +83,12 @@ public sealed record TaskErrorInfo(TaskError Kind, string Detail)
     /// <summary>Whether a task waits because other tasks have reserved what it needs.</summary>
     public bool WaitsForResources { get; init; }
 
+    /// <summary>Whether a task waits because its service has as many tasks on a node as it allows.</summary>
+    public bool WaitsForReplicaLimit { get; init; }
+
+    /// <summary>Whether a pending task could start if another one stopped.</summary>
+    public bool WaitsForRoom => WaitsForResources || WaitsForHostPort || WaitsForReplicaLimit;
+
     /// <summary>Engines have many messages for a network that is missing, or is being removed.</summary>
     public bool ConcernsNetwork { get; init; }
 
@@ -136,6 +142,7 @@ public static partial class TaskErrors
             IsStartFailure = message.StartsWith("starting container failed", StringComparison.Ordinal),
             WaitsForHostPort = message.Contains("host-mode port", StringComparison.Ordinal),
             WaitsForResources = message.Contains("insufficient resources", StringComparison.Ordinal),
+            WaitsForReplicaLimit = message.Contains("max replicas per node", StringComparison.Ordinal),
             ConcernsNetwork = message.Contains("network", StringComparison.Ordinal),
             FileId = FileId().Match(message) is { Success: true } file ? file.Groups["id"].Value : null,
         };

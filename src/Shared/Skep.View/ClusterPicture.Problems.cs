@@ -72,9 +72,12 @@ public abstract partial class ClusterPicture
         var standing = paused.Length > 0
             ? ServiceProblems.Standing(service) with { Remedy = Remedy.None }
             : ServiceProblems.Standing(service);
+        var opening = task.Length > 0 && all.FirstOrDefault() is { } newest ? [ServiceProblems.Standing(service, newest)]
+            : UnfinishedJobs.Of(about) is [_, ..] unfinished ? unfinished
+            : [standing];
         return
         [
-            task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceProblems.Standing(service, newest) : standing,
+            .. opening,
             .. paused,
             .. ServiceProblems.Of(about)
             .Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),

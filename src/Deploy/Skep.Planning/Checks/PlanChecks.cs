@@ -158,6 +158,12 @@ internal static class PlanChecks
         if (!step.IsChange && !step.Wanted.IsJob && RecentFailures(step, cluster) is >= 2 and var failures)
             yield return new(
                 place, $"{failures} of its tasks failed in the last {CrashLoopMinutes} minutes. See: skep why {step.Name}", IsRefusal: false);
+        if (step is { IsChange: true, Wanted.IsScheduled: false, Present: { } job }
+            && LostTasks.OfJob(job, cluster.Tasks[job.ID], cluster) is { } lost)
+            yield return new(place, $"it starts again, although its last run did not complete: {lost}", IsRefusal: false);
+        if (step is { Action: ServiceAction.Update, RestartsTasks: true, Shortfall: > 0 } && !cluster.HasSkepManagers)
+            yield return new(
+                place, "stock managers cannot finish its update while tasks wait for room. Lower its replicas", IsRefusal: false);
         if (Backups(step, cluster) is { } backups)
             yield return new($"{place}.x-backup", backups, IsRefusal: false);
         if (step.IsChange && cluster.HasSkepManagers && Priority(step.Spec, $"{place}.x-priority") is { } priority)

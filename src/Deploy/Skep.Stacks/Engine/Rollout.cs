@@ -47,6 +47,8 @@ internal sealed class Rollout(
         try
         {
             await _wait.UntilReadyAsync(open[true], readiness: null, cancellation);
+            if (!plan.Release.IsAddon)
+                await _wait.UntilUnchangedRunAsync(cancellation);
         }
         catch (ServiceFailedException e)
         {

@@ -30,6 +30,8 @@ internal sealed class ServiceFailure(
         Types.Service service, IEnumerable<Types.Task> tasks, string when, CancellationToken cancellation)
     {
         var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
+        if (progress.HasGivenUp && LostTasks.OfJob(service, tasks, cluster) is { } lost)
+            return new(step, $"{what}: {lost}. Its restart policy allows no other attempt: check its effects, then deploy again");
         if (when.Length > 0 && progress.Failed.Count == 0
             && tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is { } unhealthy)
         {

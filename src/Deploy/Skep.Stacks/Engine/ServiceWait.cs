@@ -19,6 +19,8 @@ internal sealed class ServiceWait(
 
     private readonly Dictionary<string, TimeSpan> _nextProbes = [];
     private readonly ClusterReader _reader = new(context, plan.Project);
+    private readonly NodeStates _nodes = new(context, cluster);
+    private readonly HashSet<string> _failedPulls = [];
     private readonly long _began = context.Clock.GetTimestamp();
     private readonly Dictionary<string, Types.ServiceSpec> _specs = [];
     private readonly Dictionary<string, ServiceWatch> _watches = plan.Services.ToDictionary(
@@ -83,7 +85,7 @@ internal sealed class ServiceWait(
                 // It may crash because the name of a service that is still starting does not resolve yet.
                 if (watch.Progress.Failed.Count > 0 && starting.Exists(other => other.ID != service.ID))
                     watch.Restart();
-                var isReady = watch.Observe(service, tasks[service.ID], cluster, context.Clock.GetElapsedTime(_began), readiness);
+                var (isReady, recovery) = await ObserveAsync(step, service, tasks[service.ID], readiness, cancellation);
                 // An add-on is updated node by node, however many there are.
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
                 {
@@ -91,8 +93,14 @@ internal sealed class ServiceWait(
                     wait.Restart();
                 }
                 var isChanged = IsChanged(step, service);
-                Task<ServiceFailedException> FailureAsync(string when) => new ServiceFailure(context, plan, cluster, step, watch.Progress,
-                        [.. starting.Select(other => other.Spec.Name).Except([step.Name])])
+                if (recovery != UpdateRecovery.None && !wait.HasTimedOut && (!isChanged || service.IsRolledBack()))
+                {
+                    if (recovery == UpdateRecovery.Repeat)
+                        await RepeatAsync(step, service, cancellation);
+                    continue;
+                }
+                Task<ServiceFailedException> FailureAsync(string when) => new ServiceFailure(context, plan, _nodes.Cluster, step,
+                        watch.Progress, [.. starting.Select(other => other.Spec.Name).Except([step.Name])])
                     .ExplainAsync(service, tasks[service.ID], when, cancellation);
                 if (watch.HasFailed || (isChanged && service.IsRolledBack()))
                     throw await FailureAsync("");
@@ -123,6 +131,66 @@ internal sealed class ServiceWait(
             await (meanwhile?.Invoke() ?? Task.CompletedTask);
             wait.Interval = meanwhile is not null && wait.Elapsed < QuickPollTime ? QuickPoll : Poller.DefaultInterval;
         }
+    }
+
+    /// <summary>Reports the unchanged services that have lost a node since the plan, and waits until each has a task again.</summary>
+    /// <exception cref="ServiceFailedException">One stays down.</exception>
+    public async Task UntilUnchangedRunAsync(CancellationToken cancellation)
+    {
+        var unwatched = plan.Services.SelectMany(step => LostTasks.Unwatched(step, cluster), (step, task) => (step, task)).ToList();
+        await new TaskWait(context, timeout).NextAsync(async () =>
+        {
+            await _nodes.RefreshAsync(unwatched.Select(one => one.task), cancellation);
+            return true;
+        }, cancellation);
+        var lost = (from one in unwatched
+                    let node = _nodes.Cluster.FindNode(one.task.NodeID)
+                    where node?.Status.State == NodeState.Down
+                    select (Step: one.step, Host: node.Description.Hostname)).ToList();
+        foreach (var tasks in lost.GroupBy(one => (one.Step.Name, one.Host)))
+        {
+            var what = tasks.Count() == 1 ? "its task" : "its tasks";
+            context.Progress.Report($"warning: {tasks.Key.Name} has lost {what} on {tasks.Key.Host}, which is down");
+        }
+        // No deployment waits for a job that an earlier one has left running, or for a service that yields its room.
+        var needed = lost.Select(one => one.Step).DistinctBy(step => step.Name)
+            .Where(step => (!step.Wanted.IsJob || step.IsServer) && PriorityLabel.Of(step.Spec.Labels) >= 0);
+        await UntilReadyAsync(needed, Readiness.Started, cancellation);
+    }
+
+    /// <summary>Reads what can explain the tasks that have ended, and judges the service.</summary>
+    private async Task<(bool IsReady, UpdateRecovery Recovery)> ObserveAsync(
+        ServiceStep step, Types.Service service, IEnumerable<Types.Task> tasks, Readiness? readiness, CancellationToken cancellation)
+    {
+        var (watch, spec) = (_watches[step.Name], _specs.GetValueOrDefault(step.Name) ?? step.Spec);
+        var written = new Types.Service { Spec = spec, JobStatus = service.JobStatus };
+        var own = tasks.Where(task => SpecDiff.IsCurrent(task, written, cluster)).ToList();
+        await _nodes.RefreshAsync(own.Where(NodeOutages.NeedsNode), cancellation);
+        // An add-on has a grace period of its own, and survives on its other nodes.
+        var recovers = step.IsChange && !plan.Release.IsAddon;
+        var failedPulls = own.Where(NodeOutages.AwaitsRegistry).Select(task => task.ID).ToList();
+        if (recovers && !watch.Outages.HasImage && !_failedPulls.IsSupersetOf(failedPulls))
+        {
+            _failedPulls.UnionWith(failedPulls);
+            var answers = await new Registries(context).ResolveAsync([spec.Image()], cancellation);
+            watch.Outages.HasImage = answers[spec.Image()].Digest is not null;
+        }
+        var now = context.Clock.GetElapsedTime(_began);
+        var recovery = recovers ? watch.Outages.Observe(service, own, _nodes.Cluster, now) : UpdateRecovery.None;
+        var isReady = watch.Observe(service, tasks, _nodes.Cluster, now, readiness);
+        return (isReady, isReady ? UpdateRecovery.None : recovery);
+    }
+
+    /// <summary>Any write continues a paused update. Managers ignore one that changes nothing in an update that is stuck.</summary>
+    private async Task RepeatAsync(ServiceStep step, Types.Service service, CancellationToken cancellation)
+    {
+        var watch = _watches[step.Name];
+        var isForced = service.IsRolledBack() ? step.ForcesRestart : !watch.Progress.IsPaused;
+        await writer.UpdateAsync(service, _specs[step.Name], isForced, cluster, cancellation);
+        if (await context.Api.Services.FindAsync(service.ID, cancellation) is { } written)
+            Expect(written);
+        watch.Restart();
+        context.Progress.Report($"{step.Name} was interrupted because a node was not available. Trying again");
     }
 
     private bool IsChanged(ServiceStep step, Types.Service service) =>
@@ -188,6 +256,9 @@ internal sealed class ServiceWait(
             $"{step.Name} is still running, and the deployment does not wait for it. "
             + $"Check its result later: docker service ps {step.Name}",
         (false, { Completed: > 0 }) => $"warning: {step.Name} exited with code 0. If it is a one-off job, set restart: \"no\"",
+        (false, { WithoutRoom: > 0 }) =>
+            $"warning: {step.Name} runs {progress.Running.Count} of {progress.Desired} tasks. "
+            + $"The others wait for room, as before the deployment. See: skep why {step.Name}",
         (false, { Desired: 0 }) => $"{step.Name} has no tasks, so this version of it has not been tried",
         _ => $"{step.Name} is ready",
     };

@@ -192,7 +192,7 @@ public sealed class RestartSupervisor : IRule
         if (wait.Ended)
             return;
         var task = batch.State.Tasks.Find(wait.TaskId);
-        if (task is not null && IsBeingPrepared(task) && batch.Now < wait.GiveUp)
+        if (task is not null && !wait.RestartAfterwards && IsBeingPrepared(task) && batch.Now < wait.GiveUp)
         {
             wait.IsHeld = true;
             _timers.Enqueue(wait, wait.GiveUp);

@@ -26,14 +26,14 @@ internal sealed class ServiceUpdate
     private readonly RestartSupervisor _restarts;
     private readonly Wire.UpdateConfig _config;
     private readonly bool _isRollback;
-    private readonly Queue<SlotKey> _outdated;
+    private readonly LinkedList<SlotKey> _outdated;
     private readonly SlotKey[] _slots;
     private readonly int _total;
     private readonly ulong _parallelism;
     private readonly Dictionary<string, SlotKey> _starting = [];
     private readonly PriorityQueue<SlotKey, DateTimeOffset> _delays = new();
     private readonly Queue<string> _arrived = [];
-    private readonly Queue<TaskRecord> _ended = [];
+    private readonly Queue<TaskRecord> _ended = []; // or were told to stop
     private readonly Dictionary<string, DateTimeOffset?> _updatedTasks = [];
     private readonly HashSet<string> _failedTasks = [];
     private bool _hasBegun;
@@ -42,18 +42,20 @@ internal sealed class ServiceUpdate
 
     /// <param name="outdated">The slots to update, in order.</param>
     /// <param name="began">The start of the update that this one continues; null: it begins now.</param>
-    public ServiceUpdate(Wire.Service service, Queue<SlotKey> outdated, RestartSupervisor restarts, DateTimeOffset? began)
+    public ServiceUpdate(
+        Wire.Service service, Queue<SlotKey> outdated, RestartSupervisor restarts, DateTimeOffset? began, RoomShortage shortage)
     {
         _serviceId = service.Id;
         Spec = service.Spec;
         _restarts = restarts;
-        _outdated = outdated;
+        _outdated = new(outdated);
         _slots = [.. outdated];
         _total = outdated.Count;
         _isRollback = service.UpdateStatus?.State == UpdateState.RollbackStarted;
         _config = ConfigOf(service);
         _parallelism = _config.Parallelism == 0 ? (ulong)_total : _config.Parallelism;
         Began = began;
+        Shortage = shortage;
     }
 
     /// <summary>When the update began. A change of the service resets the time in its status, but not this one.</summary>
@@ -62,10 +64,15 @@ internal sealed class ServiceUpdate
     /// <summary>The spec to which the update leads.</summary>
     public Wire.ServiceSpec Spec { get; }
 
+    public RoomShortage Shortage { get; }
+
+    /// <summary>For how many new tasks the update waits.</summary>
+    private int Awaited => _starting.Count - Shortage.Excused;
+
     private TimeSpan Delay => ServiceDefaults.Positive(_config.Delay) ?? TimeSpan.Zero;
 
     /// <summary>True if more slots may be updated now. A slot counts until the delay after it has passed.</summary>
-    private bool HasFreeWorker => (ulong)(_starting.Count + _delays.Count) < _parallelism;
+    private bool HasFreeWorker => (ulong)(Awaited + _delays.Count) < _parallelism;
 
     public DateTimeOffset? NextDue => _delays.TryPeek(out _, out var due) ? due : _monitorUntil;
 
@@ -73,9 +80,13 @@ internal sealed class ServiceUpdate
     public bool LeadsTo(Wire.Service service) => Equals(Spec.Task, service.Spec.Task) && _config.Equals(ConfigOf(service));
 
     /// <summary>See <see cref="UpdateSupervisor.IsAboutToRollBack"/>.</summary>
-    public bool IsAboutToRollBack(Wire.Service service, TaskRecord task, DateTimeOffset now) => _config.FailureAction == FailureAction.Rollback && CanRollBack(service)
+    public bool IsAboutToRollBack(ClusterState state, Wire.Service service, TaskRecord task, DateTimeOffset now) =>
+        _config.FailureAction == FailureAction.Rollback && CanRollBack(service)
         && task.IsTerminal && _updatedTasks.ContainsKey(task.Id)
-        && IsTooMany(_ended.Where(ended => IsFailure(ended, now)).Select(ended => ended.Id).Union(_failedTasks).Count());
+        && IsTooMany(_ended.Where(ended => IsFailure(state, ended, now)).Select(ended => ended.Id).Union(_failedTasks).Count());
+
+    /// <summary>True if a failed task was not restarted, because its rollback replaces it. That rollback may have ended early.</summary>
+    public static bool WasLeftToRollback(TaskRecord task) => task is { IsTerminal: true, DesiredState: Wire.TaskState.Running };
 
     /// <summary>Notes a change of a task of the service, in O(1). Returns true if the update must handle it.</summary>
     public bool Note(TaskChange change)
@@ -84,9 +95,9 @@ internal sealed class ServiceUpdate
         // A deleted task leaves nothing to wait for.
         if (_starting.ContainsKey(id) && change.New is null or { State: >= Wire.TaskState.Running })
             _arrived.Enqueue(id);
-        if (change.New is { IsTerminal: true } task && _updatedTasks.ContainsKey(id))
+        if (change.New is { } task && (task.IsTerminal || !task.IsWanted) && _updatedTasks.ContainsKey(id))
             _ended.Enqueue(task);
-        return _arrived.Count > 0 || _ended.Count > 0;
+        return (_starting.ContainsKey(id) && Shortage.Note(id, change.New)) || _arrived.Count > 0 || _ended.Count > 0;
     }
 
     public UpdateProgress GoOn(TaskBatch batch)
@@ -104,15 +115,18 @@ internal sealed class ServiceUpdate
                 Arrived(batch, id);
             while (_ended.TryDequeue(out var task))
             {
-                if (IsOneFailureTooMany(batch, task))
+                if (IsMonitored(task, batch.Now) && IsLost(batch.State, task))
+                    RepeatSlot(task);
+                else if (IsOneFailureTooMany(batch, task))
                     return Fail(batch, service, task);
             }
             while (_delays.TryPeek(out _, out var due) && due <= batch.Now)
                 _delays.Dequeue();
             BeginSlots(batch, service);
+            Shortage.Check(batch, service);
         }
         while (_arrived.Count > 0 && !batch.Exhausted);
-        if (_arrived.Count > 0 || (_outdated.Count > 0 && HasFreeWorker))
+        if (_arrived.Count > 0 || Shortage.HasWork || (_outdated.Count > 0 && HasFreeWorker))
             return UpdateProgress.OutOfBudget;
         return _outdated.Count == 0 ? Finish(batch, service) : UpdateProgress.Waiting;
     }
@@ -122,7 +136,7 @@ internal sealed class ServiceUpdate
     {
         _hasBegun = true;
         var begun = service.Clone();
-        if (_config.Order == UpdateOrder.StopFirst)
+        if (_config.Order == UpdateOrder.StopFirst || Shortage.Exists)
             HeldRooms.HoldTasks(batch.State, begun);
         if (begun.UpdateStatus is null)
             return SetStatus(batch, begun, UpdateState.Updating, "update in progress");
@@ -136,8 +150,11 @@ internal sealed class ServiceUpdate
         if (_outdated.Count == 0 || !HasFreeWorker)
             return;
         var comparison = new TaskComparison(batch.State, service);
-        while (!batch.Exhausted && HasFreeWorker && _outdated.TryDequeue(out var slot))
+        while (!batch.Exhausted && HasFreeWorker && _outdated.First is { Value: var slot })
+        {
+            _outdated.RemoveFirst();
             Begin(batch, service, comparison, slot);
+        }
     }
 
     /// <summary>Creates a new task in a slot, or continues with one that an earlier update has created there.</summary>
@@ -148,7 +165,9 @@ internal sealed class ServiceUpdate
         if (tasks.Count == 0 || (slot.NodeId.Length > 0 && NodeStates.CannotRunTasks(batch.State.Nodes.GetValueOrDefault(slot.NodeId))))
             return;
         var startFirst = _config.Order == UpdateOrder.StartFirst;
-        var present = tasks.Where(task => task.DesiredState <= Wire.TaskState.Running && !comparison.IsOutdated(task)).MaxBy(task => task.DesiredState);
+        var present = tasks.Where(task => task.DesiredState <= Wire.TaskState.Running && !comparison.IsOutdated(task))
+            .Where(task => !WasLeftToRollback(task) && !(task.IsTerminal && IsLost(batch.State, task)))
+            .MaxBy(task => task.DesiredState);
         var old = tasks.Where(task => task != present).ToList();
         // Start-first keeps one old task until the new one runs. There are more old tasks if an update came before the last one had ended. Each update would add a
         // task to the slot, so the others are stopped at once.
@@ -167,6 +186,7 @@ internal sealed class ServiceUpdate
             _restarts.StartWhenSlotIsFree(batch, present);
         _updatedTasks[present.Id] = null;
         _starting[present.Id] = slot;
+        Shortage.Note(present.Id, present);
         if (present.State >= Wire.TaskState.Running)
             _arrived.Enqueue(present.Id);
     }
@@ -193,10 +213,27 @@ internal sealed class ServiceUpdate
     }
 
     private bool IsOneFailureTooMany(TaskBatch batch, TaskRecord task) =>
-        _config.FailureAction != FailureAction.Continue && IsFailure(task, batch.Now) && _failedTasks.Add(task.Id) && IsTooMany(_failedTasks.Count);
+        _config.FailureAction != FailureAction.Continue && IsFailure(batch.State, task, batch.Now)
+        && _failedTasks.Add(task.Id) && IsTooMany(_failedTasks.Count);
 
-    /// <summary>True if a new task has ended while it was monitored.</summary>
-    private bool IsFailure(TaskRecord task, DateTimeOffset now) =>
+    /// <summary>A lost task has not tried the new version, so the update waits for its successor and monitors that.</summary>
+    private void RepeatSlot(TaskRecord lost)
+    {
+        _starting.Remove(lost.Id);
+        _updatedTasks.Remove(lost.Id);
+        _outdated.AddFirst(lost.SlotKey);
+        _monitorUntil = null;
+    }
+
+    /// <summary>True if a task that has ended, or was told to stop, has done so with its node or its engine.</summary>
+    private static bool IsLost(ClusterState state, TaskRecord task) => task.NodeId.Length > 0
+        && (NodeStates.CannotRunTasks(state.Nodes.GetValueOrDefault(task.NodeId))
+            || task.CreatedAt < state.Sessions.GetValueOrDefault(task.NodeId)?.EngineStartedAt?.ToDateTimeOffset());
+
+    private bool IsFailure(ClusterState state, TaskRecord task, DateTimeOffset now) =>
+        task.IsTerminal && IsMonitored(task, now) && !IsLost(state, task);
+
+    private bool IsMonitored(TaskRecord task, DateTimeOffset now) =>
         _updatedTasks.TryGetValue(task.Id, out var startedAt) && !(startedAt is { } started && now - started > ServiceDefaults.MonitorOf(_config));
 
     private bool IsTooMany(int failures) => (float)failures / _total > _config.MaxFailureRatio;
@@ -225,7 +262,7 @@ internal sealed class ServiceUpdate
     /// <summary>All slots have begun. Waits for the last ones, then for their monitoring time.</summary>
     private UpdateProgress Finish(TaskBatch batch, Wire.Service service)
     {
-        if (_starting.Count > 0 || _delays.Count > 0)
+        if (Awaited > 0 || _delays.Count > 0)
             return UpdateProgress.Waiting;
         if (_monitorUntil is null && _config.Order == UpdateOrder.StartFirst && !OldTasksAreStopped(batch, service))
             return UpdateProgress.Waiting;
@@ -255,7 +292,7 @@ internal sealed class ServiceUpdate
             else
                 _starting[present.Id] = slot;
         }
-        return _starting.Count == 0;
+        return Awaited == 0;
     }
 
     private UpdateProgress Complete(TaskBatch batch, Wire.Service service)

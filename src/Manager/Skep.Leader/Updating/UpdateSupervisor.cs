@@ -63,7 +63,8 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
     }
 
     /// <summary>True if the service is about to be rolled back because this task, and perhaps others, failed. The rollback then replaces it.</summary>
-    internal bool IsAboutToRollBack(Wire.Service service, TaskRecord task, DateTimeOffset now) => _updates.TryGetValue(service.Id, out var update) && update.IsAboutToRollBack(service, task, now);
+    internal bool IsAboutToRollBack(Wire.Service service, TaskRecord task, DateTimeOffset now) =>
+        _updates.TryGetValue(service.Id, out var update) && update.IsAboutToRollBack(_state, service, task, now);
 
     internal bool IsUpdating(string serviceId) => _updates.ContainsKey(serviceId);
 
@@ -91,17 +92,24 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
             slot is [{ State: Wire.TaskState.Running, IsWanted: true } task] && task.CreatedAt >= began && !comparison.IsOutdated(task);
         // Slots that have their new task come first, and are waited for and monitored like the others. So an update that is continued
         // never has more slots under way than allowed.
-        var queue = new Queue<SlotKey>(slots
-            .Where(slot => comparison.IsOutdated(slot) || IsDone(slot) || (unfinished && IsUnderWay(comparison, slot)))
+        var all = slots.ToList();
+        bool NeedsTask(IReadOnlyList<TaskRecord> slot) => comparison.IsOutdated(slot) || slot.Any(ServiceUpdate.WasLeftToRollback);
+        var isNeeded = unfinished || all.Exists(NeedsTask);
+        var queue = new Queue<SlotKey>(all
+            .Where(slot => NeedsTask(slot) || IsDone(slot) || (unfinished && IsUnderWay(comparison, slot))
+                || (isNeeded && RoomShortage.LacksRoom(slot)))
             .OrderByDescending(IsDone)
             .ThenByDescending(slot => IsUnderWay(comparison, slot))
+            // A waiting task of the old spec would take the room that the update frees.
+            .ThenByDescending(RoomShortage.LacksRoom)
             // An interrupted start-first update has left an extra task in its slot, and the other slots may need that room.
             .ThenByDescending(slot => slot.Count)
             .ThenBy(slot => slot[0].Slot)
             .Select(slot => slot[0].SlotKey));
         if (queue.Count == 0 && !unfinished)
             return;
-        _updates[service.Id] = new ServiceUpdate(service, queue, restarts, began);
+        var shortage = earlier?.Shortage.Continue() ?? new(RoomShortage.CountIn(service, all, comparison));
+        _updates[service.Id] = new ServiceUpdate(service, queue, restarts, began, shortage);
         _ready.Add(service.Id);
     }
 

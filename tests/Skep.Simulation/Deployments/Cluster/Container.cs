@@ -63,6 +63,13 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
             (State, _error) = (TaskState.Failed, "task: non-zero exit (255)");
     }
 
+    /// <summary>Its host shuts down in order, and the engine still reports the end.</summary>
+    public void Terminate()
+    {
+        if (IsRunning)
+            Become(TaskState.Failed, "task: non-zero exit (143)");
+    }
+
     /// <summary>Schedules the next transition, if there is one.</summary>
     public void Advance()
     {
@@ -100,6 +107,10 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         else if (!Registry.CanRun(Spec.Image))
         {
             Become(TaskState.Rejected, Registry.PullErrorOn(host.Name, Spec.Image));
+        }
+        else if (!host.CanPull(Spec.Image))
+        {
+            Become(TaskState.Rejected, $"No such image: {Spec.Image}");
         }
         else
         {

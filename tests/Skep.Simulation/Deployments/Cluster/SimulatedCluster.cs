@@ -119,11 +119,14 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
         prepare(_store);
         Manager.StartLeading();
         foreach (var host in Hosts)
-            await (host.IsUp ? host.ReconnectAsync() : Manager.SubmitAsync(new NodeLost(host.NodeId, host.NodeId, "timeout")));
+            await (host.IsUp ? host.ReconnectAsync() : LoseAsync(host.NodeId, "timeout"));
     }
 
-    public Task ArriveAsync(string nodeId, Wire.NodeDescription description) =>
-        Manager.SubmitAsync(new NodeArrived(nodeId, description, "10.0.1.1", Self, nodeId));
+    public Task ArriveAsync(string nodeId, int boots, Wire.NodeDescription description) =>
+        Manager.SubmitAsync(new NodeArrived(nodeId, description, "10.0.1.1", Self, $"{nodeId}.{boots}"));
+
+    public Task LoseAsync(string nodeId, string reason) =>
+        Manager.SubmitAsync(new NodeLost(nodeId, State.Sessions.GetValueOrDefault(nodeId)?.SessionId ?? nodeId, reason));
 
     public void OnStarting(Container container)
     {

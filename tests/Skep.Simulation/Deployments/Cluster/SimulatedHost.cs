@@ -40,6 +40,9 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     public Dictionary<string, VolumeCopy> Volumes { get; } = [];
 
+    /// <summary>Until then, the built-in registry does not answer on this host.</summary>
+    public TimeSpan RegistryStartsAt { get; set; }
+
     public bool TakesTasks =>
         IsUp && cluster.State.Nodes.GetValueOrDefault(NodeId)?.Spec.Availability == Wire.NodeSpec.Types.Availability.Active;
 
@@ -74,7 +77,7 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     private async Task ConnectAsync()
     {
         var tasks = cluster.State.Tasks.OnNode(NodeId).OrderBy(task => task.Id, StringComparer.Ordinal).ToList();
-        await cluster.ArriveAsync(NodeId, new()
+        await cluster.ArriveAsync(NodeId, Boots, new()
         {
             Hostname = name,
             Platform = new() { Os = "linux", Architecture = "x86_64" },
@@ -100,7 +103,15 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
             container.Kill();
         await cluster.Loop.Delay(TimeSpan.FromSeconds(15));
         if (boots == Boots)
-            await cluster.Manager.SubmitAsync(new NodeLost(node, node, "heartbeat failure"));
+            await cluster.LoseAsync(node, "heartbeat failure");
+    }
+
+    /// <summary>Its containers are stopped before its engine, as by the reboot command.</summary>
+    public Task ShutDownAsync()
+    {
+        foreach (var container in _containers.Values.ToList())
+            container.Terminate();
+        return PowerOffAsync();
     }
 
     /// <summary>Forgets its node ID, as after docker swarm leave. It must be off.</summary>
@@ -127,6 +138,9 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
         if (task is null && known?.HasEnded == true)
             _containers.Remove(taskId);
     }
+
+    public bool CanPull(string image) =>
+        cluster.Loop.Now >= RegistryStartsAt || !image.StartsWith(Docker.BuiltInRegistry.Address, StringComparison.Ordinal);
 
     public bool HasPath(string path) => path == VolumesPath
         || (!cluster.DeniesVolumes && Volumes.Keys.Any(volume => path == $"{VolumesPath}/{volume}"));

@@ -1,6 +1,5 @@
 using Skep.Client;
 using Skep.Hosts;
-using Skep.Leader;
 using Skep.Simulation.Deployments.Cluster;
 
 namespace Skep.Simulation.Deployments.Lifecycle;
@@ -86,7 +85,7 @@ internal sealed class Datacenter
         });
         await Cluster.Loop.Delay(TimeSpan.FromMilliseconds(1));
         server.Host.Leave();
-        await Cluster.Manager.SubmitAsync(new NodeLost(node, node, "left"));
+        await Cluster.LoseAsync(node, "left");
     }
 
     /// <summary>The Raft group follows a little later, as soon as it can.</summary>
@@ -119,7 +118,7 @@ internal sealed class Datacenter
         foreach (var server in Servers.Where(server => server.IsMember))
             server.Wipe();
         foreach (var node in Cluster.State.Nodes.Values.Select(node => node.Id).Order(StringComparer.Ordinal).ToList())
-            await Cluster.Manager.SubmitAsync(new NodeLost(node, node, "heartbeat failure"));
+            await Cluster.LoseAsync(node, "heartbeat failure");
         _voters.Clear();
         _wanted.Clear();
         HasCluster = false;

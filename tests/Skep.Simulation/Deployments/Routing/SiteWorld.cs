@@ -14,6 +14,7 @@ internal sealed class SiteWorld
 {
     private readonly EventLoop _loop = new();
     private readonly InMemoryApi _api;
+    private string _lastPath = "";
 
     private SiteWorld(int seed, bool isStock, Permit permit)
     {
@@ -33,9 +34,9 @@ internal sealed class SiteWorld
     public List<string> Output { get; } = [];
 
     /// <summary>Runs a case with several seeds: with both kinds of managers, as a deployer, and in a namespace.</summary>
-    public static void Run(Func<SiteWorld, Task> script, int seeds = 4)
+    public static void Run(Func<SiteWorld, Task> script, int seeds = 4, string project = Site.Name)
     {
-        Permit[] permits = [Permit.All, Permit.All, Permit.Parse($"deployer:{Site.Name}"), Permit.Parse("developer@team")];
+        Permit[] permits = [Permit.All, Permit.All, Permit.Parse($"deployer:{project}"), Permit.Parse("developer@team")];
         for (var seed = 0; seed < seeds; seed++)
         {
             var world = new SiteWorld(seed, isStock: seed % permits.Length == 1, permits[seed % permits.Length]);
@@ -86,8 +87,13 @@ internal sealed class SiteWorld
         }
     }
 
-    private static bool UsesThreadPool(ApiRequest request) =>
-        request.Path.StartsWith("/skep/view", StringComparison.Ordinal) || request.Path.EndsWith("/logs", StringComparison.Ordinal);
+    /// <summary>With stock managers, the explanation of a failure begins with these two requests.</summary>
+    private bool UsesThreadPool(ApiRequest request)
+    {
+        (var last, _lastPath) = (_lastPath, request.Path);
+        return (last, request.Path) is ("/version", "/info") || request.Path.StartsWith("/skep/view", StringComparison.Ordinal)
+            || request.Path.EndsWith("/logs", StringComparison.Ordinal);
+    }
 
     private async Task PauseAsync() => await _loop.Delay(Cluster.Between(2, 6));
 

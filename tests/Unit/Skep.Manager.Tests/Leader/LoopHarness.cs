@@ -136,7 +136,7 @@ public sealed class LoopHarness
         if (!nodesReturn)
             return;
         foreach (var node in State.Nodes.Keys.Where(id => !Engines.Dead.Contains(id)).ToList())
-            Arrive(node);
+            Arrive(node, isResumed: State.Nodes[node].Status.State != Wire.NodeStatus.Types.State.Down);
     }
 
     /// <summary>A leader begins with what was committed and no notes.</summary>
@@ -148,10 +148,10 @@ public sealed class LoopHarness
     }
 
     /// <summary>A node opens a session, with the manager whose run this is; returns the session's id.</summary>
-    public string Arrive(string nodeId, string? run = null, Wire.NodeDescription? description = null)
+    public string Arrive(string nodeId, string? run = null, Wire.NodeDescription? description = null, bool isResumed = false)
     {
         var session = $"session{++_sessions}";
-        Call(new NodeArrived(nodeId, description, "192.0.2.1", run ?? Run, session));
+        Call(new NodeArrived(nodeId, description, "192.0.2.1", run ?? Run, session) { IsResumed = isResumed });
         return session;
     }
 
