@@ -187,7 +187,8 @@ public sealed class KilledCommandTests
     {
         await KillAsync(world, s_update, specs => specs.Contains("env=2", StringComparison.Ordinal));
         var colleague = world.NewProcess();
-        await colleague.RunAsync(ProjectWorld.Deploy(Scenario.Second, new() { Approve = (_, _) => throw new Client.CommandException("no") }));
+        await colleague.RunAsync(
+            ProjectWorld.Deploy(Scenario.Second, new() { Approve = (_, _) => throw new Client.CommandException("no") }));
         Assert.Equal("no", colleague.Error?.Message);
         Assert.Empty(colleague.Writes);
         await world.WaitAsync(seconds: 100);

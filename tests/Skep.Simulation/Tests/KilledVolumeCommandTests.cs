@@ -1,9 +1,13 @@
+using Skep.Client;
 using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Interruptions;
+using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
+using Skep.Stacks.Engine;
 using Skep.View.Health;
+using Skep.Volumes;
 using Xunit;
 
 namespace Skep.Simulation.Tests;
@@ -12,6 +16,8 @@ namespace Skep.Simulation.Tests;
 public sealed class KilledVolumeCommandTests
 {
     private const string Backup = "volume backup app_data";
+
+    private static readonly ComposeFile s_file = new([Scenario.Db]);
 
     [Fact]
     public void The_leader_starts_the_services_of_a_killed_backup() => LostWriteTests.AssertNone(KillEach(Backup, _ => { }));
@@ -57,6 +63,34 @@ public sealed class KilledVolumeCommandTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deployment_starts_stopped_services_only_once_it_is_approved(bool isStock) =>
+        LostWriteTests.AssertNone(Run(isStock, async (world, app, leader) =>
+        {
+            bool IsPaused() => world.Cluster.FindService("app_db")!.Spec.Annotations.Labels.ContainsKey(VolumeLabels.Pause);
+            async Task<string> DeployAsync(bool approves)
+            {
+                var process = new VolumeProcess(world, "deploy");
+                await process.RunAsync((context, cancellation) => new DeployEngine(context.Deploy).DeployAsync(s_file.Deployment, new()
+                {
+                    Volumes = new VolumeAccess(context),
+                    Approve = (_, _) => approves ? Task.CompletedTask : throw new CommandException("declined"),
+                }, cancellation));
+                return process.Error;
+            }
+            leader.IsEnabled = false;
+            Assert.Equal("", await DeployAsync(approves: true));
+            for (var step = 1; !IsPaused(); step++)
+                await RunAsync(new(world, Backup) { FaultAfter = step, Fault = process => process.Kill() }, Backup);
+
+            Assert.Equal("declined", await DeployAsync(approves: false));
+            Assert.True(IsPaused());
+            Assert.Equal("", await DeployAsync(approves: true));
+            Assert.True(app.Runs && !IsPaused());
+        }));
+
     private static Violation? KillEach(string command, Action<SimulatedRecovery> prepare)
     {
         var (isKilled, pauses, violation) = (true, 0, default(Violation));
@@ -67,21 +101,21 @@ public sealed class KilledVolumeCommandTests
                 prepare(leader);
                 isKilled = false;
                 await RunAsync(new(world, command) { FaultAfter = step, Fault = process => isKilled = Kill(process) }, command);
-                var labels = world.Cluster.ServicesOf(Application.Project).SelectMany(service => service.Spec.Annotations.Labels.Keys).ToList();
+                var labels = world.Cluster.ServicesOf(Application.Project)
+                    .SelectMany(service => service.Spec.Annotations.Labels.Keys).ToList();
                 var isInDoubt = labels.Contains(VolumeLabels.Restoring) || leader.IsRevoked;
                 await world.Cluster.Loop.Delay(TimeSpan.FromMinutes(2));
 
                 var problems = leader.ProblemsOf(Application.Project);
                 var (notes, isPaused) = (leader.Notes.ConvertAll(note => note.What), labels.Contains(VolumeLabels.Pause));
                 pauses += isPaused ? 1 : 0;
-                var promise = isInDoubt && isPaused
-                    ? notes.Contains(RecoveryNote.NotStarted) && !notes.Contains(RecoveryNote.Started)
-                        && problems.Any(problem => problem.Cause == Cause.PausedForData || problem.Cause == Cause.RestoreIncomplete)
-                        ? null
-                        : Promise.InDoubt
-                    : app.Runs && (!isPaused || notes.Contains(RecoveryNote.Started)) ? null : Promise.RolledBack;
+                var isReported = notes.Contains(RecoveryNote.NotStarted) && !notes.Contains(RecoveryNote.Started)
+                    && problems.Any(problem => problem.Cause == Cause.PausedForData || problem.Cause == Cause.RestoreIncomplete);
+                var isStarted = app.Runs && (!isPaused || notes.Contains(RecoveryNote.Started));
+                var promise = isInDoubt && isPaused ? (isReported ? null : Promise.InDoubt) : (isStarted ? null : Promise.RolledBack);
+                var reports = leader.Notes.Select(note => $"{note}").Concat(problems.Select(problem => problem.Text));
                 if (promise is not null)
-                    world.Cluster.Loop.Fail(promise, $"step {step}: {string.Join("; ", leader.Notes)} {string.Join("; ", problems.Select(one => one.Text))}");
+                    world.Cluster.Loop.Fail(promise, $"step {step}: {string.Join("; ", reports)}");
                 world.Referee.CheckWrites();
             });
         }

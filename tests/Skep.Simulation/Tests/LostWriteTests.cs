@@ -34,7 +34,8 @@ public sealed class LostWriteTests
         Assert.Equal(Promise.ExactlyOnce, FirstViolation("update", isStock: false, [Loss.Answer], RepeatAsync)?.Invariant);
     }
 
-    internal static void AssertNone(Violation? violation) => Assert.True(violation is null, $"{violation?.Invariant}: {violation?.Message}");
+    internal static void AssertNone(Violation? violation) =>
+        Assert.True(violation is null, $"{violation?.Invariant}: {violation?.Message}");
 
     private static Violation? FirstViolation(string name, bool isStock, Loss[] losses, Interceptor? mutant = null)
     {

@@ -43,8 +43,9 @@ public sealed class ProjectCommandTests
     }, seeds: 4);
 
     [Theory]
-    [InlineData(10, null)]
-    [InlineData(60, "the command has started, but its result is unknown: unavailable. "
+    [InlineData(50, null)]
+    [InlineData(90, "the command has started, but its result is unknown: cannot connect to a manager at simulation "
+        + "(connection refused). Check that it is running, and that -H, DOCKER_HOST or the Docker context points to it. "
         + "Check what it has done before you run it again")]
     public void A_one_off_command_outlasts_a_restart_of_the_manager(int seconds, string? error) => SiteWorld.Run(async world =>
     {

@@ -40,7 +40,8 @@ public sealed class PauseRecovery(VolumeContext context)
         await RunAsync(volumes, cancellation);
         var left = await FindAsync(volumes, cancellation);
         return left.Count == 0 ? new(true, "the leader has ended its pause")
-            : left.Any(pause => pause.Phase == VolumePhase.Swapping) ? RecoveryOutcome.Of(RecoveryDoubt.ReplacedData, "it may be half restored")
+            : left.Any(pause => pause.Phase == VolumePhase.Swapping)
+                ? RecoveryOutcome.Of(RecoveryDoubt.ReplacedData, "it may be half restored")
             : new(false, "another command has taken over");
     }
 

@@ -77,20 +77,23 @@ public sealed record AbandonedUndo
             return false;
         var mayBeOneShot = change.Former?.IsCompleted() != false;
         return present.Spec.IsJob() || (mayBeOneShot && (present.Spec.IsCompleted()
-            || cluster.Tasks[present.ID].Any(task => task.Status.State == TaskState.Complete && SpecDiff.IsCurrent(task, present, cluster))));
+            || cluster.Tasks[present.ID].Any(task =>
+                task.Status.State == TaskState.Complete && SpecDiff.IsCurrent(task, present, cluster))));
     }
 
     /// <summary>Whether the spec is one that the command writes on its way to the release, or back.</summary>
     private static bool IsAsWritten(ServiceChange change, ServiceSpec present, ClusterFacts cluster)
     {
-        ServiceSpec?[] written = [change.Former, change.Wanted, change is { Former: null, Wanted: { } created } ? created.WithoutRoutes() : null];
+        ServiceSpec?[] written =
+            [change.Former, change.Wanted, change is { Former: null, Wanted: { } created } ? created.WithoutRoutes() : null];
         return written.OfType<ServiceSpec>().Any(spec => !SpecDiff.IsChanged(WithoutHolds(spec), WithoutHolds(present), cluster));
     }
 
     private static ServiceSpec WithoutHolds(ServiceSpec spec)
     {
         var copy = ServiceSpecs.Copy(spec);
-        copy.TaskTemplate.Placement?.Constraints?.RemoveAll(text => text.StartsWith(NodeConstraint.DeploymentHold(""), StringComparison.Ordinal));
+        copy.TaskTemplate.Placement?.Constraints?.RemoveAll(
+            text => text.StartsWith(NodeConstraint.DeploymentHold(""), StringComparison.Ordinal));
         return copy;
     }
 

@@ -70,7 +70,9 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         var changed = ChangedBy(plan);
         if (changed.FindAll(name => !IsRestored(name)) is [_, ..] failed)
             return (RecoveryDoubt.Failed, new(false, $"the leader could not roll back {string.Join(", ", failed)}"));
-        var done = changed.Count == 0 ? "the leader found nothing to undo" : $"the leader undid its changes to {string.Join(", ", changed)}";
+        var done = changed.Count == 0
+            ? "the leader found nothing to undo"
+            : $"the leader undid its changes to {string.Join(", ", changed)}";
         return undo.Left.Count == 0
             ? (RecoveryDoubt.None, new(true, done))
             : (RecoveryDoubt.ChangedSince,

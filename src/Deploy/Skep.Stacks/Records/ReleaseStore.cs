@@ -26,7 +26,8 @@ public sealed class ReleaseStore(DockerApi api)
         [.. (await ReadAllAsync(cancellation)).Select(release => release.Project).Distinct().Order(StringComparer.Ordinal)];
 
     /// <returns>Null if the release's data is not that of the digest. See <see cref="LeaseLabels.Release"/>.</returns>
-    internal async Task<(Release Release, ReleaseJournal? Journal)?> FindAsync(string name, string digest, CancellationToken cancellation) =>
+    internal async Task<(Release Release, ReleaseJournal? Journal)?> FindAsync(
+        string name, string digest, CancellationToken cancellation) =>
         await api.ConfigRecords.FindAsync(name, cancellation) is { Spec: { Data: { } data } config } && LeaseLabels.DigestOf(data) == digest
         && Release.Parse(config) is { Content: not null } release
             ? (release, ReleaseContent.ReadJournal(data))

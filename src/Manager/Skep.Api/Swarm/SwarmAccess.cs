@@ -144,7 +144,8 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
             return;
         lease.Labels.Remove(LeaseLabels.Stamp);
         if (asker.Credential is { } credential)
-            lease.Labels[LeaseLabels.Stamp] = Manager.Store.Read(state => new LeaseStamp(asker.Permit, credential).ToLabel(state, lease, id));
+            lease.Labels[LeaseLabels.Stamp] =
+                Manager.Store.Read(state => new LeaseStamp(asker.Permit, credential).ToLabel(state, lease, id));
     }
 
     /// <summary>Sends an input to the leader, and waits for its answer.</summary>

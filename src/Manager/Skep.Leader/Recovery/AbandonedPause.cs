@@ -19,7 +19,7 @@ public sealed record AbandonedPause(IReadOnlyList<Config> Leases, IReadOnlyList<
             .Order(StringComparer.Ordinal)
         let lease = expired.GetValueOrDefault(RecordLabels.LeaseOf(RecordLabels.Volume, volume))
         where lease is not null
-        group (lease, volume) by lease.Spec.Annotations.Label(LeaseLabels.Holder) into command
+        group (lease, volume) by (lease.Spec.Annotations.Label(LeaseLabels.Holder), LeaseStamp.Of(state, lease)) into command
         select new AbandonedPause([.. command.Select(one => one.lease)], [.. command.Select(one => one.volume)]);
 
     protected override RecoveryDoubt DoubtOf(ClusterState state, Permit permit) =>

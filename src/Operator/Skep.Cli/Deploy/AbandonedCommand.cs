@@ -21,7 +21,8 @@ internal static class AbandonedCommand
         var role = new Argument<string>("ROLE") { Description = "Role of the interrupted command" };
         var project = new Argument<string>("PROJECT") { Description = "Project name" };
         var digest = new Argument<string>("DIGEST") { Description = "SHA-256 of the release's data" };
-        return new Command("release", "Undo the latest release of a project.") { role, project, digest }.Does(async (arguments, cancellation) =>
+        var command = new Command("release", "Undo the latest release of a project.") { role, project, digest };
+        return command.Does(async (arguments, cancellation) =>
         {
             var context = ContextOf(Permit.Parse(arguments.GetRequiredValue(role)));
             Console.WriteLine(await AbandonedOperations.RollBackAsync(

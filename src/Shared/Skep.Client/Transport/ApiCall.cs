@@ -25,6 +25,9 @@ internal sealed record ApiCall(HttpMethod Method, string Path, string? Body = nu
     public bool IsIdempotent => Method != HttpMethod.Post || Segments
         is ["auth"] or ["skep", "admission" or "rebalance", ..] or ["skep", _, _, "approve" or "revoke"];
 
+    /// <summary>False for a question that is posted.</summary>
+    public bool IsChange => Segments is not (["auth"] or ["skep", "admission"]);
+
     private string[] Segments => Path.Split('?')[0].Split('/', StringSplitOptions.RemoveEmptyEntries);
 
     public HttpRequestMessage ToRequest(Uri address)

@@ -42,6 +42,10 @@ internal sealed class ApiWriter(ApiConnection connection, Retries retries)
         {
             return "";
         }
+        catch (DockerConnectionException e) when (mayHaveWritten && call.IsChange)
+        {
+            throw new DockerConnectionException($"{e.Message}. The last request may have taken effect", e.IsRefused);
+        }
         catch (DockerException e) when (mayHaveWritten && findAnswer is not null && !RetryPolicy.IsOutage(e))
         {
             if (await findAnswer() is { } answer)

@@ -39,7 +39,8 @@ internal sealed class CommandProcess(SimulatedCluster cluster, InMemoryApi api, 
     public CommandException? Error { get; private set; }
 
     /// <summary>Returns when the command has ended or was stopped.</summary>
-    public async Task RunAsync(Func<DeployContext, Task> command) => await await Task.WhenAny(_running = ExecuteAsync(command), _stopped.Task);
+    public async Task RunAsync(Func<DeployContext, Task> command) =>
+        await await Task.WhenAny(_running = ExecuteAsync(command), _stopped.Task);
 
     /// <summary>Returns when the command has ended.</summary>
     public Task WakeAsync()
@@ -73,7 +74,8 @@ internal sealed class CommandProcess(SimulatedCluster cluster, InMemoryApi api, 
         if (IsStopped)
             await _woken.Task;
         // The explanation of a failure uses the thread pool.
-        var isDiagnosis = request.Path.StartsWith("/skep/view", StringComparison.Ordinal) || (_lastPath, request.Path) is ("/version", "/info");
+        var isDiagnosis = request.Path.StartsWith("/skep/view", StringComparison.Ordinal)
+            || (_lastPath, request.Path) is ("/version", "/info");
         _lastPath = request.Path is "/_ping" or "/swarm" ? _lastPath : request.Path;
         if (isDiagnosis)
             return ApiResponse.Error(503, "not simulated");

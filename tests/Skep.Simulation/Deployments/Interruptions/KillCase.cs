@@ -65,8 +65,9 @@ internal sealed record KillCase(Scenario Scenario)
             world.Require(now == left && !writes.Any(write => write.Path.StartsWith("/services", StringComparison.Ordinal)),
                 Promise.InDoubt, $"the leader has changed\n{left}\nto\n{now}");
             var isExplained = problem?.Text.Contains(Doubt.Reason(), StringComparison.Ordinal) == true && problem.Remedy.Commands.Any();
-            world.Require(notes is [{ What: RecoveryNote.NotRolledBack }] && (isExplained || (isWhole && Doubt != RecoveryDoubt.Takeover
-                && now.Length == 0)), Promise.InDoubt, $"expected {Doubt}. The problem: {problem?.Text} The history: {notes.FirstOrDefault()}");
+            var isAbsent = isWhole && now.Length == 0 && Doubt != RecoveryDoubt.Takeover;
+            world.Require(notes is [{ What: RecoveryNote.NotRolledBack }] && (isExplained || isAbsent), Promise.InDoubt,
+                $"expected {Doubt}. The problem: {problem?.Text} The history: {notes.FirstOrDefault()}");
         }
         world.Require(isWhole || problem is not null, Promise.WholeOrNamed, $"no problem is reported for\n{now}\nwhich was\n{before}");
         if (!isInDoubt)

@@ -32,7 +32,11 @@ internal static class KillCases
         ["replaced only service"] = new(Scenario.All["replaced only service"]),
         ["failure"] = new(Scenario.All["failure"]),
         ["rollback"] = new(Scenario.All["rollback"]),
-        ["first deployment"] = new(Scenario.All["first deployment"]) { Doubt = RecoveryDoubt.FirstDeployment, Mutant = Instead(Scenario.RemoveAsync) },
+        ["first deployment"] = new(Scenario.All["first deployment"])
+        {
+            Doubt = RecoveryDoubt.FirstDeployment,
+            Mutant = Instead(Scenario.RemoveAsync),
+        },
         ["takeover"] = new(new(ProjectWorld.Deploy(Scenario.First, new() { IsTakeover = true })))
         {
             Doubt = RecoveryDoubt.Takeover,
@@ -71,7 +75,8 @@ internal static class KillCases
         ["forged stamp"] = s_update with
         {
             Before = Do(world => world.User = s_deployer),
-            Meanwhile = world => RestampAsync(world, lease => lease.Spec.Annotations.Labels[LeaseLabels.Stamp].Replace($"{s_deployer}", "admin", StringComparison.Ordinal)),
+            Meanwhile = world => RestampAsync(world,
+                lease => lease.Spec.Annotations.Labels[LeaseLabels.Stamp].Replace($"{s_deployer}", "admin", StringComparison.Ordinal)),
             Doubt = RecoveryDoubt.NoStamp,
             Mutant = SignAsync,
         },
@@ -86,7 +91,8 @@ internal static class KillCases
             Before = world =>
             {
                 world.User = s_deployer;
-                return world.UpdateAsync("/services/app_web", spec => spec["TaskTemplate"]!["ContainerSpec"]!["CapabilityAdd"] = new JsonArray("CAP_SYS_ADMIN"));
+                return world.UpdateAsync("/services/app_web",
+                    spec => spec["TaskTemplate"]!["ContainerSpec"]!["CapabilityAdd"] = new JsonArray("CAP_SYS_ADMIN"));
             },
             Doubt = RecoveryDoubt.NotAllowed,
             IsInDoubt = world => world.Specs.Contains("web2", StringComparison.Ordinal),
@@ -118,7 +124,8 @@ internal static class KillCases
             Doubt = RecoveryDoubt.Paused,
             Mutant = world => PauseAsync(world, "false"),
         },
-        ["commit that GitOps will retry"] = new(new(ProjectWorld.Deploy(Scenario.Second, new() { IsGitOps = true, Commit = Commit }), Scenario.First))
+        ["commit that GitOps will retry"] = new(
+            new(ProjectWorld.Deploy(Scenario.Second, new() { IsGitOps = true, Commit = Commit }), Scenario.First))
         {
             Before = world => world.Api.SendAsync(new("POST", "/secrets/create", $$"""
                 {

@@ -51,7 +51,8 @@ internal sealed class ProjectWorld
         .. Cluster.State.Configs.Values.Select(config => config.Spec.Annotations)
             .Concat(Cluster.State.Secrets.Values.Select(secret => secret.Spec.Annotations))
             .Concat(Cluster.State.Networks.Values.Select(network => network.Spec.Annotations))
-            .Select(one => $"{one.Name} {string.Join(' ', one.Labels.Where(IsOutcome).Select(label => label.Value).Order(StringComparer.Ordinal))}")
+            .Select(one => (one.Name, Values: one.Labels.Where(IsOutcome).Select(label => label.Value).Order(StringComparer.Ordinal)))
+            .Select(one => $"{one.Name} {string.Join(' ', one.Values)}")
             .Order(StringComparer.Ordinal),
     ]);
 

@@ -29,9 +29,11 @@ internal sealed record Scenario(Func<DeployContext, Task> Command, params Compos
         ["renamed database"] = new(ProjectWorld.Deploy(new([Db with { Name = "app_store" }, Web with { Replicas = 1 }])), First),
         ["replaced only service"] = new(ProjectWorld.Deploy(new([Worker with { Mode = Mode.Global }])), new ComposeFile([Worker])),
         ["migration"] = new(ProjectWorld.Deploy(new(Second.Services.Add(Migration))), First),
-        ["new image on a volume"] = new(ProjectWorld.Deploy(First.Replace(Db, Db with { Task = Db.Task with { Tag = "server:db2" } })), First),
+        ["new image on a volume"] =
+            new(ProjectWorld.Deploy(First.Replace(Db, Db with { Task = Db.Task with { Tag = "server:db2" } })), First),
         ["new secret"] = new(ProjectWorld.Deploy(First.Replace(Worker, Worker with { Task = Worker.Task with { Secret = "s" } })), First),
-        ["failure"] = new(ProjectWorld.Deploy(new(Second.Services.Add(new("app_bad", new($"{Registry.Missing}:1"))))), First) { Fails = true },
+        ["failure"] =
+            new(ProjectWorld.Deploy(new(Second.Services.Add(new("app_bad", new($"{Registry.Missing}:1"))))), First) { Fails = true },
         ["rollback"] = new(context => new DeployEngine(context).RollBackAsync(ComposeFile.Stack, null, new(), default), First, Second),
         ["restart"] = new(context => new ProjectRestart(context, ComposeFile.Stack).RunAsync([], new(), default), First),
         ["down"] = new(RemoveAsync, First),

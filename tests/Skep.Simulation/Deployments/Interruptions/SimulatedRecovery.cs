@@ -71,7 +71,12 @@ internal sealed class SimulatedRecovery : IRecovery, IErrand
 
     public async Task<RecoveryOutcome> RollBackAsync(Permit permit, string project, string digest, CancellationToken cancellation)
     {
-        var process = new CommandProcess(_cluster, _api, "the leader") { Permit = permit, Interceptor = Interceptor, StoppedAfter = KilledAfter };
+        var process = new CommandProcess(_cluster, _api, "the leader")
+        {
+            Permit = permit,
+            Interceptor = Interceptor,
+            StoppedAfter = KilledAfter,
+        };
         Attempts.Add(process);
         RecoveryOutcome? outcome = null;
         IsBusy = true;

@@ -28,7 +28,7 @@ internal sealed class SiteWorld
 
     public SimulatedProxy Proxy { get; }
 
-    /// <summary>Until then, the manager answers every request with 503.</summary>
+    /// <summary>Until then, the manager refuses connections.</summary>
     public TimeSpan RestartsUntil { get; set; }
 
     public List<string> Output { get; } = [];
@@ -68,10 +68,12 @@ internal sealed class SiteWorld
         return await new DeployEngine(NewContext()).RollBackAsync(Site.Name, to, new() { ChecksRoutes = checksRoutes }, default);
     }
 
-    public DockerApi Connect(Permit permit) => DockerApi.Connect(new ClientConnection(Cluster, request =>
-        UsesThreadPool(request) || _loop.Now < RestartsUntil
-            ? Task.FromResult(ApiResponse.Error(503, "unavailable"))
-            : _api.SendAsync(request with { Permit = permit })), "simulation");
+    public DockerApi Connect(Permit permit) => DockerApi.Connect(
+        new ClientConnection(Cluster, request => _loop.Now < RestartsUntil
+            ? throw new HttpRequestException(HttpRequestError.ConnectionError, "connection refused")
+            : UsesThreadPool(request) ? Task.FromResult(ApiResponse.Error(503, "unavailable"))
+            : _api.SendAsync(request with { Permit = permit })),
+        "simulation", new(Cluster.Clock.ForProcess(() => true), RetryPolicy.DefaultTimeout, Output.Add));
 
     /// <summary>Assert.ThrowsAsync may leave the simulation's thread.</summary>
     public static async Task<CommandException?> FailureOf(Task command)

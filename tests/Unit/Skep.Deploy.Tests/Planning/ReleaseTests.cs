@@ -24,12 +24,28 @@ public sealed class ReleaseTests : PlanFixture
                 "shop", 7)
             { Outcome = Release.Failed, Previous = 5, User = "a@b", Commit = "abc", Time = DateTimeOffset.UnixEpoch.AddDays(1) };
         var read = Release.Parse(new() { Labels = release.ToLabels(), Data = ReleaseContent.Write(content) })!;
-        Assert.Equal(release, read with { Content = null, RunningJobs = release.RunningJobs });
+        Assert.Equal(release, read with { Content = null, RunningJobs = release.RunningJobs, Removed = release.Removed });
         Assert.True(ReleaseContent.AreEqual(read.Content, content));
         Assert.Equal("text"u8.ToArray(), read.Content!.Configs[0].Content);
         Assert.Empty(read.Content.Secrets[0].Content);
         Assert.DoesNotContain(DockerLabels.Stack, release.ToLabels().Keys);
         Assert.Null(Release.Parse(new() { Labels = release.ToLabels(), Data = [1, 2, 3] })!.Content);
+    }
+
+    [Fact]
+    public void A_journal_that_does_not_fit_loses_its_changes_and_keeps_the_release()
+    {
+        var (content, large) = (Project(Wanted("web")), Wanted("web").Spec);
+        var noise = new byte[ReleaseContent.MaxBytes];
+        new Random(1).NextBytes(noise);
+        large.Labels!["large"] = Convert.ToBase64String(noise);
+        byte[] Write(Docker.Types.ServiceSpec former) => ReleaseContent.Write(content, new(7, RecoveryDoubt.None, [new(former, null)]));
+
+        var small = ReleaseContent.ReadJournal(Write(Wanted("web").Spec))!;
+        Assert.Equal((7, RecoveryDoubt.None, "shop_web"), (small.Began, small.Doubt, Assert.Single(small.Changes).Name));
+        Assert.Equal(RecoveryDoubt.TooLarge, ReleaseContent.ReadJournal(Write(large))!.Doubt);
+        Assert.True(ReleaseContent.AreEqual(ReleaseContent.Read("shop", Write(large)), content));
+        Assert.Null(ReleaseContent.ReadJournal(ReleaseContent.Write(content)));
     }
 
     [Fact]

@@ -3,15 +3,18 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Skep.Api.Access;
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Routing;
 using Skep.Client;
 using Skep.Client.Transport;
+using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
 using Skep.Hosts.Release020;
 using Skep.Leader;
+using Skep.Leader.Recovery;
 using Skep.State;
 using Skep.UnitTests.Api.Swarm;
 using Skep.UnitTests.Hosts;
@@ -56,6 +59,7 @@ public sealed class ReplicatedUserTests : IAsyncLifetime, IManager
         tls.Users = new(() => _isLocked ? null : this, new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMinutes(1) });
         static Task Who(ApiContext context) => context.Http.Response.WriteAsync($"{context.Asker.By} {context.Asker.Permit}");
         var routes = new ApiRoutes().Map("GET", "/services", Who).Map("POST", "/services/create", Who).Map("POST", "/swarm/unlock", Who)
+            .Map("GET", "/tasks", context => context.Http.Response.WriteAsync(context.Asker.Credential!))
             .Map("GET", "/events", async context =>
             {
                 await context.StartStreamAsync("text/plain");
@@ -102,6 +106,42 @@ public sealed class ReplicatedUserTests : IAsyncLifetime, IManager
         Assert.Equal(HttpStatusCode.Unauthorized, (await forged.GetAsync("/services")).StatusCode);
         await Users.RevokeAsync("fred", CancellationToken.None);
         Assert.Equal(HttpStatusCode.Unauthorized, (await _fred.GetAsync("/services")).StatusCode);
+    }
+
+    [Fact]
+    public async Task The_credential_of_a_request_has_access_until_it_expires_or_is_revoked()
+    {
+        var (credential, time) = (await _fred.GetStringAsync("/tasks"), new FakeTimeProvider(DateTimeOffset.UtcNow));
+        bool HasAccess(TimeProvider clock) => new Credentials(new(() => this, clock), tls: null, clock).HasAccess(credential);
+        Assert.True(HasAccess(time));
+        time.Advance(TimeSpan.FromDays(2));
+        Assert.False(HasAccess(time));
+        await Users.RevokeAsync("fred", CancellationToken.None);
+        Assert.False(HasAccess(TimeProvider.System));
+
+        var successor = Credential.Issue(new("fred", Permit.All, HasToken: false, Days: 1), DateTimeOffset.UtcNow);
+        await Users.GrantAsync("fred", successor, former: null, CancellationToken.None);
+        Assert.False(HasAccess(TimeProvider.System));
+    }
+
+    [Fact]
+    public async Task A_manager_replaces_the_stamp_of_a_lease_and_refuses_a_stale_token()
+    {
+        using var deployer = DockerApi.Connect($"unix://{_swarm.SocketPath}", permit: Permit.Parse("deployer:shop"));
+        var labels = new Dictionary<string, string>
+        {
+            [RecordLabels.Kind] = RecordLabels.Lease,
+            [LeaseLabels.Token] = "mine",
+            [LeaseLabels.Stamp] = "admin host 0",
+        };
+        var id = await deployer.Configs.CreateAsync(new() { Name = "shop.project.lease", Labels = labels, Data = [1] }, default);
+        var stamp = _swarm.Store.Read(state => LeaseStamp.Of(state, state.Configs[id]));
+        Assert.Equal(new(Permit.Parse("deployer:shop"), Credentials.Host), stamp);
+
+        string? RefusalOf(string leases) => _swarm.Store.Read(state => LeaseFence.RefusalOf(state, leases))?.Message;
+        Assert.Null(RefusalOf($"{id}=mine"));
+        Assert.All([$"{id}=other", $"{id}=", id, $"{id}=mine,gone=mine"],
+            leases => Assert.StartsWith(LeaseToken.Refusal, RefusalOf(leases), StringComparison.Ordinal));
     }
 
     [Fact]
