@@ -45,6 +45,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(44)] // The engine of a drained node is upgraded.
+    [InlineData(75)] // An upgrade is killed before it has removed its labels from the nodes.
     [InlineData(94)] // A removal is killed while a start-first task moves.
     [InlineData(275)] // A waiting task starts on a new host that is to be drained.
     [InlineData(545)] // A new machine has the name that a volume record has.

@@ -39,8 +39,10 @@ public sealed record TemporaryPlacement(string Constraint)
     public static IEnumerable<TemporaryPlacement> Of(Service service, Node node)
     {
         List<TemporaryPlacement> known = [WaitOn(node.ID)];
-        if (node.Spec.Labels?.ContainsKey(NodeLabel(service.ID)) == true)
-            known.Add(WaitOnNodes(service.ID, [node.ID], tasksOnNode: 1));
+        var onNodes = WaitOnNodes(service.ID, [node.ID], tasksOnNode: 1);
+        // An interrupted command may have lifted the constraint, and removed the label from only some nodes.
+        if (node.Spec.Labels?.ContainsKey(NodeLabel(service.ID)) == true || !service.Spec.Constraints().Contains(onNodes.Constraint))
+            known.Add(onNodes);
         return known.Where(placement => placement.IsIn(service.Spec));
     }
 
@@ -66,19 +68,23 @@ public sealed record TemporaryPlacement(string Constraint)
             spec.TaskTemplate.Placement!.MaxReplicas = ReplicasIn(spec)!.Value.OnNode;
     }
 
+    /// <summary>Removes the constraint, and keeps the labels by which the rest is found.</summary>
+    public void LiftFrom(ServiceSpec spec)
+    {
+        // A deployment may have replaced the placement meanwhile, and kept the labels.
+        if (IsIn(spec) && spec.TaskTemplate.Placement is { } placement && placement.Constraints?.Remove(Constraint) == true
+            && Nodes.Count > 0 && ReplicasIn(spec) is { } replicas)
+            placement.MaxReplicas = replicas.Own;
+    }
+
     public void RemoveFrom(ServiceSpec spec)
     {
         if (!IsIn(spec))
             return;
-        var (labels, placement) = (spec.Labels!, spec.TaskTemplate.Placement);
-        // A deployment may have replaced the placement meanwhile, and kept the labels.
-        var wasThere = placement?.Constraints?.Remove(Constraint) == true;
+        LiftFrom(spec);
+        var labels = spec.Labels!;
         if (Nodes.Count > 0)
-        {
-            if (wasThere && ReplicasIn(spec) is { } replicas)
-                placement!.MaxReplicas = replicas.Own;
             labels.Remove(ReplicasLabel);
-        }
         if (ListedIn(spec).Where(other => other != Constraint).ToList() is { Count: > 0 } others)
             labels[Label] = string.Join(',', others);
         else

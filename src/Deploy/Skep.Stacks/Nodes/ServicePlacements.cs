@@ -100,14 +100,16 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
 
     private async Task RemoveAsync(Types.Service service, TemporaryPlacement placement, CancellationToken cancellation)
     {
+        if (placement.Nodes.Count > 0)
+        {
+            await UpdateAsync(service, placement.LiftFrom, cancellation);
+            var label = TemporaryPlacement.NodeLabel(service.ID);
+            foreach (var node in await api.Nodes.ListAsync(cancellation, Filter.NodeLabel(label)))
+                await api.Nodes.UpdateAsync(node.ID, spec => spec.Labels?.Remove(label), cancellation);
+        }
         await UpdateAsync(service, placement.RemoveFrom, cancellation);
         // Otherwise docker service rollback would bring the constraint back.
         await UpdateAsync(service, _ => { }, cancellation);
-        if (placement.Nodes.Count == 0)
-            return;
-        var label = TemporaryPlacement.NodeLabel(service.ID);
-        foreach (var node in await api.Nodes.ListAsync(cancellation, Filter.NodeLabel(label)))
-            await api.Nodes.UpdateAsync(node.ID, spec => spec.Labels?.Remove(label), cancellation);
     }
 
     private Task<IReadOnlyList<Types.Service>> ListAsync(CancellationToken cancellation) =>

@@ -21,7 +21,7 @@ internal enum Outage
     /// <summary>The same, but its engine then answers on the socket.</summary>
     StandIn,
 
-    /// <summary>The manager's network is cut, so nothing is answered or closed.</summary>
+    /// <summary>The manager's network is cut, so nothing is answered or closed until it is back.</summary>
     Silence,
 
     /// <summary>Another manager, the leader, dies. No manager has a leader for some seconds.</summary>
@@ -50,6 +50,9 @@ internal sealed class ManagerPool(SimulatedCluster cluster, Func<ApiRequest, Tas
     private readonly (Outage Kind, TimeSpan Until)[] _outages = new (Outage, TimeSpan)[Managers];
 
     public LostWrite? Fault { get; init; }
+
+    /// <summary>Writes that are neither counted nor lost.</summary>
+    public Func<ApiRequest, bool> Spares { get; init; } = _ => false;
 
     /// <summary>Those that the client has sent, whether or not they have arrived.</summary>
     public int Writes { get; private set; }
@@ -81,8 +84,8 @@ internal sealed class ManagerPool(SimulatedCluster cluster, Func<ApiRequest, Tas
     private async Task<ApiResponse> SendAsync(int manager, ApiRequest request)
     {
         if (OutageOf(manager) is { } outage)
-            return await AnswerAsync(outage, request);
-        if (!request.IsWrite || ++Writes != Fault?.Number)
+            return await AnswerAsync(outage, request, manager);
+        if (!request.IsWrite || Spares(request) || ++Writes != Fault?.Number)
             return await send(request);
 
         cluster.Trace.Note($"  lost: the {Fault.Loss} of {request.Method} {request.Path}");
@@ -92,13 +95,20 @@ internal sealed class ManagerPool(SimulatedCluster cluster, Func<ApiRequest, Tas
             cluster.Loop.After(cluster.Between(0, 0.4), () => cluster.Loop.Start(() => send(request)));
         Begin(Fault.Outage, manager);
         return Fault.Outage is Outage.Silence or Outage.Election
-            ? await AnswerAsync(Fault.Outage, request)
+            ? await AnswerAsync(Fault.Outage, request, manager)
             : throw new HttpRequestException(HttpRequestError.ResponseEnded, "connection reset");
     }
 
-    private static async Task<ApiResponse> AnswerAsync(Outage outage, ApiRequest request) => (outage, request.Path.Split('/')[1]) switch
+    private async Task<ApiResponse> AnswerAsync(Outage outage, ApiRequest request, int manager)
     {
-        (Outage.Silence, _) => await new TaskCompletionSource<ApiResponse>().Task,
+        if (outage != Outage.Silence)
+            return Answer(outage, request);
+        await cluster.Loop.Delay(_outages[manager].Until - cluster.Loop.Now);
+        throw new HttpRequestException(HttpRequestError.ResponseEnded, "connection reset");
+    }
+
+    private static ApiResponse Answer(Outage outage, ApiRequest request) => (outage, request.Path.Split('/')[1]) switch
+    {
         (Outage.Election, "_ping") => new(200) { Headers = [(PingHeaders.Swarm, PingHeaders.Manager), (PingHeaders.NoLeader, "true")] },
         (Outage.Election, _) => s_noLeader,
         (Outage.StandIn, "_ping") => new(200) { Headers = [(PingHeaders.Swarm, "active/worker")] },

@@ -153,6 +153,8 @@ internal sealed class LifecycleSequence
     {
         _editor.RemoveMachines();
         await ApplyAsync();
+        // A volume that a moving task creates after the plan is not deleted.
+        await _loop.Delay(TimeSpan.FromSeconds(10));
         var deletesData = _random.Next(2) == 0;
         _datacenter.IsEnding = true;
         await RepeatAsync("uninstall", () => _referee.DifferencesAfterUninstall(Spec, deletesData), async (context, options) =>

@@ -54,7 +54,7 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
 
     private async Task ExecuteAsync()
     {
-        using var docker = new ManagerPool(cluster, SendAsync) { Fault = command.Lost }.Connect(() => IsAlive);
+        using var docker = new ManagerPool(cluster, SendAsync) { Fault = FaultOf(command), Spares = LetsRivalIn }.Connect(() => IsAlive);
         var clock = new PollingClock(cluster, cluster.Clock.ForProcess(() => IsAlive));
         var engine = new DeployEngine(new DeployContext(docker, clock, this)
         {
@@ -88,6 +88,15 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
         }
         mutant.ChangeOutcome(command);
     }
+
+    /// <summary>A rival rightly takes the lease of a command that reaches no manager for long.</summary>
+    private static LostWrite? FaultOf(Command command) =>
+        command is { HasRival: true, Lost.Outage: Outage.Disconnection } ? command.Lost with { Outage = Outage.Silence } : command.Lost;
+
+    /// <summary>The outcome is checked when the command ends, so its rival must not begin long before.</summary>
+    private bool LetsRivalIn(ApiRequest request) => command.HasRival
+        && (request.Body.Contains($"\"{LeaseLabels.Token}\":\"\"", StringComparison.Ordinal)
+            || (request.Method == "DELETE" && request.Path.StartsWith("/configs", StringComparison.Ordinal)));
 
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
