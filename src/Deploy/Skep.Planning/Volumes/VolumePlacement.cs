@@ -269,7 +269,8 @@ internal sealed class VolumePlacement
             if ((wasUser ? present!.IsPerNode() : isShared)
                 || VolumeLocation.Of(name, canHaveRecord: true, _cluster).Home is not { } home)
                 continue;
-            if (_cluster.Nodes.All(node => node.ID == home.Id || !service.Spec.Fits(node)))
+            // If no node fits, the first that joins would get an empty copy.
+            if (_cluster.Nodes.Where(service.Spec.Fits).Select(node => node.ID).SequenceEqual([home.Id]))
                 continue;
             if (!_abandoned.Contains(name))
             {

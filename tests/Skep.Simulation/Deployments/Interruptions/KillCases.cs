@@ -4,7 +4,6 @@ using Skep.Docker.Access;
 using Skep.Leader;
 using Skep.Leader.Recovery;
 using Skep.Leader.Volumes;
-using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
 using Skep.Stacks.Engine;
 using Skep.Wire;
