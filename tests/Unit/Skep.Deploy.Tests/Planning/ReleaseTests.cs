@@ -42,7 +42,7 @@ public sealed class ReleaseTests : PlanFixture
         byte[] Write(Docker.Types.ServiceSpec former) => ReleaseContent.Write(content, new(7, RecoveryDoubt.None, [new(former, null)]));
 
         var small = ReleaseContent.ReadJournal(Write(Wanted("web").Spec))!;
-        Assert.Equal((7, RecoveryDoubt.None, "shop_web"), (small.Began, small.Doubt, Assert.Single(small.Changes).Name));
+        Assert.Equal((7, RecoveryDoubt.None, "web"), (small.Began, small.Doubt, Assert.Single(small.Changes).Name));
         Assert.Equal(RecoveryDoubt.TooLarge, ReleaseContent.ReadJournal(Write(large))!.Doubt);
         Assert.True(ReleaseContent.AreEqual(ReleaseContent.Read("shop", Write(large)), content));
         Assert.Null(ReleaseContent.ReadJournal(ReleaseContent.Write(content)));
