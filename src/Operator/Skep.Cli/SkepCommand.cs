@@ -80,7 +80,7 @@ internal static class SkepCommand
     private static Option<string?> HostOption() => new("--host", "-H")
     {
         Description = "Manager to connect to: unix://PATH, tcp://ADDR:PORT or ssh://USER@HOST "
-            + "(default: DOCKER_HOST, or the current Docker context)",
+            + "(default: DOCKER_HOST and SKEP_MANAGERS, or the current Docker context)",
         Recursive = true,
     };
 

@@ -30,6 +30,8 @@ public sealed class DockerApi : IDisposable
     /// <summary>Each connection over ssh is a session of its own there, and sshd allows ten (MaxSessions).</summary>
     private const int MostSessions = 8;
 
+    private static bool s_hasWarned;
+
     private readonly ApiConnection _connection;
     private readonly RetryPolicy _policy;
     private readonly Retries _retries;
@@ -95,9 +97,14 @@ public sealed class DockerApi : IDisposable
             headers[Permit.NamespaceHeader] = space;
         var endpoint = DockerEndpoint.Find(host);
         var managers = endpoint.Managers();
+        retry ??= RetryPolicy.Default;
+        if (endpoint.IgnoresManagerList && !Interlocked.Exchange(ref s_hasWarned, true))
+        {
+            retry.Report($"ignoring {DockerEndpoint.ManagersVariable}, because DOCKER_HOST={endpoint.Address} is not in it. "
+                + "Add that address if it belongs to the same cluster");
+        }
         var ssh = connections ?? (managers.Any(manager => manager.StartsWith("ssh://", StringComparison.Ordinal)) ? new Ssh() : null);
         var endpoints = managers.Select(manager => endpoint with { Address = manager }).ToList();
-        retry ??= RetryPolicy.Default;
         var handlers = endpoints.ConvertAll(one => ManagerHandler.To(one, ssh));
         var connection = new ApiConnection(handlers, managers, headers, retry.Clock, Switch);
         return new(connection, retry, [connection, connections is null ? ssh : null]) { _endpoint = () => endpoints[connection.Current] };

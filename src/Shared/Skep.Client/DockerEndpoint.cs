@@ -10,6 +10,9 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
     /// <summary>Docker's, also with TLS.</summary>
     private const int UsualPort = 2375;
 
+    /// <summary>Names a cluster's managers where there is no context. DOCKER_HOST cannot, because docker reads it too.</summary>
+    public const string ManagersVariable = "SKEP_MANAGERS";
+
     public const string SkepSocket = "/run/skep.sock";
     private const string EngineSocket = "/var/run/docker.sock";
 
@@ -19,19 +22,45 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
     /// <summary>The file of the docker context that led here; null if none did.</summary>
     public string? Context { get; init; }
 
-    /// <summary>Finds the API as the docker command does: by -H, DOCKER_HOST or the chosen context. Otherwise it is a socket of this host: skepd's, or else the engine's.</summary>
+    /// <summary>Whether SKEP_MANAGERS applies. A docker command then does not find the manager in use by itself.</summary>
+    public bool HasManagerList => ManagerList is not null;
+
+    /// <summary>Whether SKEP_MANAGERS lacks the address in DOCKER_HOST, and so may name another cluster.</summary>
+    internal bool IgnoresManagerList { get; private init; }
+
+    /// <summary>The value of SKEP_MANAGERS, if it applies.</summary>
+    private string? ManagerList { get; init; }
+
+    /// <summary>
+    /// Finds the API as the docker command does: by -H, DOCKER_HOST or the chosen context. Otherwise it is a socket of
+    /// this host: skepd's, or else the engine's.
+    /// </summary>
+    /// <remarks>
+    /// SKEP_MANAGERS adds to a DOCKER_HOST that it includes, or stands in for it. It never applies to -H or
+    /// DOCKER_CONTEXT, which may name another cluster.
+    /// </remarks>
     /// <param name="host">The value of -H; null when it was not given.</param>
-    /// <exception cref="CommandException">The chosen context does not exist.</exception>
+    /// <exception cref="CommandException">The chosen context does not exist, or SKEP_MANAGERS is invalid.</exception>
     public static DockerEndpoint Find(string? host) => Find(host, Environment.GetEnvironmentVariable, Environment.GetFolderPath(Environment.SpecialFolder.UserProfile));
 
     internal static DockerEndpoint Find(string? host, Func<string, string?> environment, string home)
     {
         string? Variable(string name) => environment(name) is { Length: > 0 } value ? value : null;
         var settings = DockerSettings.FolderOf(Variable("DOCKER_CONFIG"), home);
-        if ((host ?? Variable("DOCKER_HOST")) is { } address)
+        var usesList = host is null && (Variable("DOCKER_HOST") is not null || Variable("DOCKER_CONTEXT") is null);
+        var list = usesList ? Variable(ManagersVariable) : null;
+        var listed = ParseManagers(list);
+        if ((host ?? Variable("DOCKER_HOST") ?? listed.FirstOrDefault()) is { } address)
         {
             var isVerified = Variable("DOCKER_TLS_VERIFY") is not null;
-            return new DockerEndpoint(Whole(address), isVerified || Variable("DOCKER_TLS") is not null ? Variable("DOCKER_CERT_PATH") ?? settings : null) { TrustsAnybody = !isVerified };
+            var tls = isVerified || Variable("DOCKER_TLS") is not null ? Variable("DOCKER_CERT_PATH") ?? settings : null;
+            var isListed = listed.Contains(Whole(address));
+            return new DockerEndpoint(Whole(address), tls)
+            {
+                TrustsAnybody = !isVerified,
+                ManagerList = isListed ? list : null,
+                IgnoresManagerList = list is not null && !isListed,
+            };
         }
         if ((Variable("DOCKER_CONTEXT") ?? DockerSettings.Read<Types.CommandConfig>(Path.Combine(settings, DockerSettings.ConfigFile))?.CurrentContext) is { Length: > 0 } context and not "default")
             return OfContext(settings, context) ?? throw new CommandException(
@@ -39,15 +68,24 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
         return new DockerEndpoint("unix://" + (File.Exists(SkepSocket) || !File.Exists(EngineSocket) ? SkepSocket : EngineSocket), null);
     }
 
-    /// <summary>The addresses of the managers that the context names, this one first.</summary>
-    public IReadOnlyList<string> Managers() => [Address, .. (Context is null ? null : DockerSettings.Read<Types.ContextFile>(Context))?.Metadata.Managers?.Where(manager => manager != Address) ?? []];
-
-    /// <summary>Notes in the context where the managers are, and leads it to the first one.</summary>
-    public void Lead(IReadOnlyList<string> managers) => EditContext(file =>
+    /// <summary>The addresses of the managers that the context or SKEP_MANAGERS names, this one first.</summary>
+    public IReadOnlyList<string> Managers()
     {
-        file.Metadata.Managers = [.. managers];
-        file.Endpoints["docker"].Host = managers[0];
-    });
+        var named = Context is null ? ParseManagers(ManagerList) : DockerSettings.Read<Types.ContextFile>(Context)?.Metadata.Managers;
+        return [.. (named ?? []).Prepend(Address).Distinct()];
+    }
+
+    /// <summary>Notes in the context where the managers are, and leads it to the first one. Without a context it does nothing.</summary>
+    public void Lead(IReadOnlyList<string> managers)
+    {
+        if (Context is null)
+            return;
+        EditContext(file =>
+        {
+            file.Metadata.Managers = [.. managers];
+            file.Endpoints["docker"].Host = managers[0];
+        });
+    }
 
     /// <summary>Notes in the context where the cluster's files are on this machine. A null path stays as it is.</summary>
     public void Remember(string? clusterFile, string? packages) => EditContext(file =>
@@ -81,6 +119,27 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
         var context = DockerSettings.Read<JsonNode>(Context!)!;
         GoDocument.Edit(context, edit);
         TextFile.Write(Context!, context.ToJsonString());
+    }
+
+    /// <summary>All are checked at once, so that a typo does not wait for the day when that manager is needed.</summary>
+    private static List<string> ParseManagers(string? list)
+    {
+        var managers = new List<string>();
+        foreach (var given in list?.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries) ?? [])
+        {
+            var address = Whole(given);
+            var isValid = address.Split("://", 2) switch
+            {
+                ["unix", [_, ..]] => true,
+                ["tcp" or "ssh", _] => Uri.TryCreate(address, UriKind.Absolute, out var url) && url.Host.Length > 0,
+                _ => false,
+            };
+            managers.Add(isValid ? address : throw new CommandException(
+                $"invalid address '{given}' in {ManagersVariable}: use tcp://HOST:PORT, ssh://USER@HOST or unix://PATH, "
+                + "separated by commas"));
+        }
+        return list is null || managers.Count > 0 ? managers : throw new CommandException(
+            $"{ManagersVariable} names no manager: unset it, or list addresses such as tcp://HOST:PORT, separated by commas");
     }
 
     /// <summary>Adds what the docker command lets people leave out: "tcp://", and the port.</summary>

@@ -94,5 +94,6 @@ internal static class AccessCommand
         ["seconds"] = Json.Seconds(result.Elapsed),
         ["failures"] = Json.Object(result.Hosts.Failures),
         ["user"] = result.User is { } user ? ToJson(user) : new JsonObject { ["name"] = result.Name },
+        ["environment"] = Json.Object(result.Variables ?? new Dictionary<string, string>()),
     };
 }

@@ -7,10 +7,14 @@ namespace Skep.Hosts.Access;
 /// <summary>A file for `docker context import`, which leads a colleague's docker command to the cluster.</summary>
 public static class ContextFile
 {
+    /// <summary>The value of DOCKER_HOST for a manager's TLS port.</summary>
+    public static string AddressOf(string host) =>
+        $"tcp://{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{HostAccess.Port}";
+
     /// <param name="managers">The names or addresses of the managers. docker goes to the first one; skep goes to another one when that does not answer.</param>
     public static byte[] Create(string cluster, IEnumerable<string> managers, string authority, string certificate, string key)
     {
-        var addresses = managers.Select(host => $"tcp://{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{HostAccess.Port}").ToList();
+        var addresses = managers.Select(AddressOf).ToList();
         var meta = new Types.ContextFile
         {
             Name = cluster,

@@ -54,7 +54,12 @@ public sealed class TaskContainer : IDisposable
             var node = await api.Nodes.GetAsync(task.NodeId, cancellation);
             RequireTrusted(node);
             var own = await api.Containers.GetAsync(task.ContainerId!, cancellation);
-            return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}") { Manager = endpoint, ManagerHost = host, IsThroughManager = true };
+            return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}")
+            {
+                Manager = api.Endpoint ?? endpoint,
+                ManagerHost = host,
+                IsThroughManager = true,
+            };
         }
         try
         {
@@ -62,7 +67,7 @@ public sealed class TaskContainer : IDisposable
             if (manager.Swarm.NodeID != task.NodeId || !await api.MayUseEngineAsync(cancellation))
                 return null;
             var facts = await api.Containers.GetAsync(task.ContainerId!, cancellation);
-            return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = endpoint, ManagerHost = host };
+            return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = api.Endpoint ?? endpoint, ManagerHost = host };
         }
         catch (DockerException)
         {
@@ -133,7 +138,8 @@ public sealed class TaskContainer : IDisposable
         _host is not null ? _ssh.OpenSocket(_host, HostFacts.EngineSocket) : await SocketStream.OpenAsync(new UnixDomainSocketEndPoint(HostFacts.EngineSocket), cancellation);
 
     /// <summary>The API of the engine that runs the container.</summary>
-    public DockerApi Connect() => Manager is null ? Engine(_ssh, _host) : DockerApi.Connect(ManagerHost, _ssh);
+    public DockerApi Connect() =>
+        Manager is null ? Engine(_ssh, _host) : DockerApi.Connect(Manager.HasManagerList ? Manager.Address : ManagerHost, _ssh);
 
     public async Task<Types.Stats> StatsAsync(CancellationToken cancellation)
     {

@@ -11,6 +11,9 @@ public sealed record AccessResult(string Name, string? Change)
     /// <summary>Null for a revocation.</summary>
     public ApiUser? User { get; init; }
 
+    /// <summary>The environment variables for a credential in PEM files; null for others.</summary>
+    public IReadOnlyDictionary<string, string>? Variables { get; init; }
+
     public Types.Info Cluster { get; init; } = new();
 
     /// <summary>By host: why it still has the former list of users.</summary>
@@ -67,8 +70,17 @@ public static class AccessOperations
                 + $"The former {(former.HasToken ? "token" : "certificate")} no longer works.";
         context.Report(FormattableString.Invariant($"{grant.Name} is {grant.Permit} until {user.Expires:yyyy-MM-dd}{change}"));
         context.Report(files.Usage);
+        if (managers.Count > 1 && files.Variables?[DockerEndpoint.ManagersVariable] is { } list)
+            context.Report($"For failover to the other managers, also set: {DockerEndpoint.ManagersVariable}={list}");
         var hosts = await session.UpdateHostsAsync(users, cancellation);
-        return new(grant.Name, null) { User = user, Cluster = cluster, Hosts = hosts, Elapsed = session.Elapsed };
+        return new(grant.Name, null)
+        {
+            User = user,
+            Variables = files.Variables,
+            Cluster = cluster,
+            Hosts = hosts,
+            Elapsed = session.Elapsed,
+        };
     }
 
     public static async Task<AccessResult> RevokeAsync(AccessSession session, string name, CancellationToken cancellation)

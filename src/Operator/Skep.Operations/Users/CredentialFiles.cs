@@ -16,7 +16,16 @@ internal sealed class CredentialFiles(string user, Credential credential, string
 
     private string Context => $"{user}.dockercontext";
 
-    private string Host => $"DOCKER_HOST=tcp://{(managers[0].Contains(':', StringComparison.Ordinal) ? $"[{managers[0]}]" : managers[0])}:{HostAccess.Port} DOCKER_TLS_VERIFY=1";
+    private string Host => $"DOCKER_HOST={ContextFile.AddressOf(managers[0])} DOCKER_TLS_VERIFY=1";
+
+    /// <summary>What a user of PEM files sets; null for other credentials.</summary>
+    public IReadOnlyDictionary<string, string>? Variables => pemFolder is null ? null : new Dictionary<string, string>
+    {
+        ["DOCKER_HOST"] = ContextFile.AddressOf(managers[0]),
+        ["DOCKER_TLS_VERIFY"] = "1",
+        ["DOCKER_CERT_PATH"] = pemFolder,
+        [DockerEndpoint.ManagersVariable] = string.Join(',', managers.Select(ContextFile.AddressOf)),
+    };
 
     public string Usage =>
         credential.Token is not null

@@ -72,6 +72,59 @@ public sealed class DockerEndpointTests : IDisposable
         Assert.Contains("'gone'", Assert.Throws<CommandException>(() => Find()).Message);
     }
 
+    [Fact]
+    public void The_variable_adds_managers_after_that_of_docker_host()
+    {
+        _environment["DOCKER_HOST"] = "m2:2376";
+        _environment["SKEP_MANAGERS"] = "tcp://m1:2376, m2:2376 ssh://root@m3\n[fd00::4],unix:///run/skep.sock,m1:2376,";
+        Assert.Equal(
+            ["tcp://m2:2376", "tcp://m1:2376", "ssh://root@m3", "tcp://[fd00::4]:2375", "unix:///run/skep.sock"], Find().Managers());
+        Find().Lead(["tcp://m1:2376"]);
+        Assert.Equal("tcp://m2:2376", Find().Address);
+    }
+
+    [Fact]
+    public void The_variable_alone_stands_in_for_docker_host_with_its_tls_settings()
+    {
+        Context("prod", "ssh://root@p1");
+        Write("config.json", """{"currentContext":"prod"}""");
+        (_environment["SKEP_MANAGERS"], _environment["DOCKER_TLS_VERIFY"], _environment["DOCKER_CERT_PATH"]) = ("m1,m2", "1", "/certs");
+        Assert.Equal(["tcp://m1:2375", "tcp://m2:2375"], Find().Managers());
+        Assert.True(Find() is { TlsFolder: "/certs", TrustsAnybody: false, Context: null, HasManagerList: true });
+    }
+
+    [Fact]
+    public void The_variable_never_applies_to_a_flag_or_a_named_context()
+    {
+        Context("prod", "ssh://root@p1");
+        _environment["SKEP_MANAGERS"] = "m1,m2,http://invalid";
+        Assert.Equal(["tcp://other:2375"], Find("other").Managers());
+        _environment["DOCKER_CONTEXT"] = "prod";
+        Assert.Equal(["ssh://root@p1"], Find().Managers());
+    }
+
+    [Fact]
+    public void The_variable_is_ignored_if_docker_host_may_be_another_cluster()
+    {
+        (_environment["DOCKER_HOST"], _environment["SKEP_MANAGERS"]) = ("ssh://root@staging", "m1,m2");
+        Assert.Equal(["ssh://root@staging"], Find().Managers());
+        Assert.True(Find() is { IgnoresManagerList: true, HasManagerList: false });
+    }
+
+    [Theory]
+    [InlineData("m1,https://m2", "'https://m2' in SKEP_MANAGERS")]
+    [InlineData("tcp://m1:2376;tcp://m2:2376", "invalid address")]
+    [InlineData("tcp://m1:port", "'tcp://m1:port'")]
+    [InlineData("ssh://", "'ssh://'")]
+    [InlineData("unix://", "'unix://'")]
+    [InlineData("/run/skep.sock", "'/run/skep.sock'")]
+    [InlineData(" , ", "names no manager")]
+    public void A_wrong_address_in_the_variable_is_named_before_it_is_needed(string managers, string message)
+    {
+        (_environment["DOCKER_HOST"], _environment["SKEP_MANAGERS"]) = ("m1", managers);
+        Assert.Contains(message, Assert.Throws<CommandException>(() => Find()).Message);
+    }
+
     public void Dispose() => _home.Delete(recursive: true);
 
     private DockerEndpoint Find(string? host = null) => DockerEndpoint.Find(host, name => _environment.GetValueOrDefault(name), _home.FullName);
