@@ -5,8 +5,8 @@ namespace Skep.Dispatch.Logs;
 
 /// <summary>Asks the other managers, for one reader, for the logs of their nodes, and passes them to the subscription.</summary>
 /// <remarks>
-/// For a reader that follows, it asks lost managers again, and new ones too, for the messages since the last round. A node that moves to
-/// another manager meanwhile is asked again there, and may repeat messages.
+/// For a reader that follows, it asks a lost manager again for the messages since it was last heard, and a new one for those since the
+/// last round. A node that moves to another manager meanwhile is asked again there, and may repeat messages.
 /// </remarks>
 internal sealed class LogsElsewhere : IAsyncDisposable
 {
@@ -77,32 +77,35 @@ internal sealed class LogsElsewhere : IAsyncDisposable
 
     private async Task FollowAsync(CancellationToken ending)
     {
-        var streams = new Dictionary<string, Task>();
-        DateTimeOffset? since = null;
+        var followed = new Dictionary<string, FollowedManager>();
+        DateTimeOffset? lastRound = null;
         try
         {
             while (true)
             {
+                var now = _time.GetUtcNow();
                 foreach (var peer in _peers.Others)
                 {
-                    if (!streams.TryGetValue(peer.ManagerId, out var stream) || stream.IsCompleted)
-                        streams[peer.ManagerId] = FollowOneAsync(peer, since);
+                    if (!followed.TryGetValue(peer.ManagerId, out var manager))
+                        followed[peer.ManagerId] = manager = new(lastRound);
+                    if (manager.Stream.IsCompleted)
+                        manager.Stream = FollowOneAsync(peer, manager);
+                    manager.NoteRound(now);
                 }
-                since = _time.GetUtcNow();
+                lastRound = now;
                 await Task.Delay(RetryPeriod, _time, ending).ConfigureAwait(false);
             }
         }
         finally
         {
-            await Task.WhenAll(streams.Values).ConfigureAwait(false);
+            await Task.WhenAll(followed.Values.Select(manager => manager.Stream)).ConfigureAwait(false);
         }
     }
 
-    /// <param name="since">Only messages since this time are asked for; null in the first round, which uses the reader's own options.</param>
-    private async Task FollowOneAsync(ManagerPeer peer, DateTimeOffset? since)
+    private async Task FollowOneAsync(ManagerPeer peer, FollowedManager manager)
     {
         var options = _subscription.Options.Clone();
-        if (since is { } time)
+        if (manager.Since is { } time)
         {
             options.Since = Timestamp.FromDateTimeOffset(time);
             options.Tail = 0;
@@ -110,12 +113,16 @@ internal sealed class LogsElsewhere : IAsyncDisposable
         try
         {
             await foreach (var share in AskAsync(peer, new LogShareRequest { Selector = _subscription.Selector, Options = options }).ConfigureAwait(false))
+            {
+                manager.NoteAnswer(_time.GetUtcNow());
                 await DeliverAsync(share).ConfigureAwait(false);
+            }
         }
         catch (Exception e) when (e is RpcException or IOException or OperationCanceledException)
         {
             // The loop asks this manager again soon, unless the reader has left.
         }
+        manager.NoteEnd();
     }
 
     /// <summary>Asks one manager. It counts as absent when it does not begin to answer in time; after that, its nodes may take their time.</summary>
@@ -135,5 +142,43 @@ internal sealed class LogsElsewhere : IAsyncDisposable
     {
         if (share.Messages.Count > 0)
             await _subscription.WriteAsync(share.Messages, _work.Ending).ConfigureAwait(false);
+    }
+
+    /// <summary>One manager's part of a followed log.</summary>
+    private sealed class FollowedManager(DateTimeOffset? since)
+    {
+        private readonly Lock _lock = new();
+        private DateTimeOffset? _since = since;
+        private bool _isConnected;
+
+        public Task Stream { get; set; } = Task.CompletedTask;
+
+        /// <summary>When it was last connected; null for the reader's own options. Failed attempts do not count.</summary>
+        public DateTimeOffset? Since
+        {
+            get
+            {
+                lock (_lock)
+                    return _since;
+            }
+        }
+
+        public void NoteAnswer(DateTimeOffset now)
+        {
+            lock (_lock)
+                (_isConnected, _since) = (true, _isConnected ? _since : now);
+        }
+
+        public void NoteRound(DateTimeOffset now)
+        {
+            lock (_lock)
+                _since = _isConnected ? now : _since;
+        }
+
+        public void NoteEnd()
+        {
+            lock (_lock)
+                _isConnected = false;
+        }
     }
 }

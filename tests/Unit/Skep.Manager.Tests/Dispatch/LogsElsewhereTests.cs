@@ -148,6 +148,25 @@ public sealed class LogsElsewhereTests : IAsyncDisposable
         await Eventually.TrueAsync(() => told |= _others["m2"].NewsOf(n2).Any(news => news.Close));
     }
 
+    [Fact]
+    public async Task A_manager_that_was_down_when_the_reader_came_is_asked_for_all_that_the_reader_wants()
+    {
+        _peers.Broken.Add("m3");
+        var (n2, n3) = (_others["m2"].Listen("n2"), _others["m3"].Listen("n3"));
+        using var leave = new CancellationTokenSource();
+        var reading = Read(follow: true, cancellation: leave.Token);
+        await Told(_others["m2"], n2);
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        _peers.Broken.Clear();
+        var asked = await Eventually.NotNullAsync(
+            () => _others["m3"].NewsOf(n3).SingleOrDefault(), meanwhile: () => _time.Advance(TimeSpan.FromMilliseconds(500)));
+
+        Assert.Null(asked.Options.Since);
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
+    }
+
     public async ValueTask DisposeAsync()
     {
         _here.Dispose();
