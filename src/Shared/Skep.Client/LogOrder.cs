@@ -75,7 +75,7 @@ public static class LogOrder
         }
     }
 
-    private static async Task<bool> EndsWithinAsync(Task task, TimeSpan limit, TimeProvider time)
+    internal static async Task<bool> EndsWithinAsync(Task task, TimeSpan limit, TimeProvider time)
     {
         if (task.IsCompleted)
             return true;

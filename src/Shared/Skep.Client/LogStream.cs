@@ -45,7 +45,7 @@ public static class LogStream
 
     private static IncompleteLogException Incomplete(byte[] reason) => new(Encoding.UTF8.GetString(reason).Trim());
 
-    private static LogLine Parse(ReadOnlyMemory<byte> line, bool isError, bool hasTime)
+    internal static LogLine Parse(ReadOnlyMemory<byte> line, bool isError, bool hasTime)
     {
         var time = hasTime ? NextWord(ref line) : null;
         var details = NextWord(ref line).Split(',').Select(detail => detail.Split('=', 2)).Where(detail => detail.Length == 2).ToLookup(detail => detail[0], detail => detail[1]);

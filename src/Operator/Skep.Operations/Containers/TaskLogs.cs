@@ -89,7 +89,13 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
         var service = await api.Services.GetAsync(choice.ServiceId, cancellation);
         try
         {
-            if (service.Spec.TaskTemplate.ContainerSpec?.TTY == true)
+            var hasTty = service.Spec.TaskTemplate.ContainerSpec?.TTY == true;
+            if (hasTty && query.Follows)
+            {
+                await WriteAsync(api.Logs.FollowAsync(request, hasTty, context.Clock, cancellation), names: null, cancellation);
+                return;
+            }
+            if (hasTty)
             {
                 await using var log = await api.Logs.OpenTtyAsync(request, query.ShowsTimes, cancellation);
                 var buffer = new byte[16 << 10];
@@ -156,7 +162,9 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     private async Task<IAsyncEnumerable<LogLine>> OpenAsync(
         LogRequest request, TaskChoice choice, Types.Service service, CancellationToken cancellation)
     {
-        var lines = await api.Logs.OpenAsync(request, cancellation);
+        var lines = query.Follows
+            ? api.Logs.FollowAsync(request, hasTty: false, context.Clock, cancellation)
+            : await api.Logs.OpenAsync(request, cancellation);
         if (!query.IsBrief || query.Since is not null || !choice.IsService || !choice.Tasks.Any(task => task.HasEnded))
             return lines;
         var deployed = service.Spec.Stack() is { } project
@@ -172,7 +180,8 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     {
         await foreach (var line in lines)
         {
-            var prefix = (query.ShowsTimes ? line.Time + " " : "") + (names is null ? "" : $"{await names(line, cancellation)} | ");
+            var prefix = (query.ShowsTimes && line.Time is not null ? line.Time + " " : "")
+                + (names is null ? "" : $"{await names(line, cancellation)} | ");
             await (line.IsError ? errors : output)
                 .WriteAsync((byte[])[.. Encoding.UTF8.GetBytes(prefix), .. line.Text.Span], cancellation);
         }

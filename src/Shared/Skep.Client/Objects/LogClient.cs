@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Skep.Client.Objects;
 
 /// <summary>Which part of a service's or a task's logs to read.</summary>
@@ -38,18 +36,34 @@ public sealed class LogClient(DockerApi api)
 {
     /// <summary>The lines of each task come in order. The connection closes when their enumeration ends.</summary>
     /// <remarks>The enumeration throws a <see cref="CommandException"/> if the managers did not get the logs of all nodes.</remarks>
-    public async Task<IAsyncEnumerable<LogLine>> OpenAsync(LogRequest request, CancellationToken cancellation) =>
-        ReadAsync(await api.FollowAsync(request.PathWith(details: true, timestamps: true), cancellation), cancellation);
+    public async Task<IAsyncEnumerable<LogLine>> OpenAsync(LogRequest request, CancellationToken cancellation)
+    {
+        var log = await api.FollowAsync(request.PathWith(details: true, timestamps: true), cancellation);
+        return CloseAfterAsync(log, LogStream.ReadAsync(log, hasTimes: true, cancellation));
+    }
 
     /// <summary>The output of a container with a TTY has no frames that name its task or stream.</summary>
     public Task<Stream> OpenTtyAsync(LogRequest request, bool timestamps, CancellationToken cancellation) =>
         api.FollowAsync(request.PathWith(details: false, timestamps), cancellation);
 
-    private static async IAsyncEnumerable<LogLine> ReadAsync(Stream log, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Follows a log until it is cancelled. If its manager is lost, it goes on without losing or repeating a line.</summary>
+    /// <param name="hasTty">Whether the containers have a TTY.</param>
+    /// <remarks>The enumeration throws a <see cref="CommandException"/> if no manager sends the log any more.</remarks>
+    public IAsyncEnumerable<LogLine> FollowAsync(LogRequest request, bool hasTty, TimeProvider clock, CancellationToken cancellation)
+    {
+        async Task<IAsyncEnumerable<LogLine>> OpenTtyLinesAsync(LogRequest next, CancellationToken stop)
+        {
+            var log = await api.FollowAsync(next.PathWith(details: true, timestamps: true), stop);
+            return CloseAfterAsync(log, TtyLogStream.ReadAsync(log, clock, stop));
+        }
+        return new LogFollower(api, request with { Follows = true }, hasTty ? OpenTtyLinesAsync : OpenAsync, clock).ReadAsync(cancellation);
+    }
+
+    private static async IAsyncEnumerable<LogLine> CloseAfterAsync(Stream log, IAsyncEnumerable<LogLine> lines)
     {
         await using (log)
         {
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: true, cancellation))
+            await foreach (var line in lines)
                 yield return line;
         }
     }
