@@ -13,6 +13,7 @@ namespace Skep.Images;
 public sealed record PushResult(string Digest, long Sent, long Size, string Copies);
 
 /// <summary>Looks into a cluster's image store, and changes it.</summary>
+/// <remarks>With a <see cref="Cluster"/>, each call is repeated as a whole if its manager is lost. Blobs that have arrived stay.</remarks>
 public sealed class StoreClient : IDisposable
 {
     private const int UploadsAtOnce = 2;
@@ -35,30 +36,26 @@ public sealed class StoreClient : IDisposable
 
     internal StoreClient(HttpMessageHandler handler) => _client = new(handler) { BaseAddress = new Uri("http://store"), Timeout = Timeout.InfiniteTimeSpan };
 
+    /// <summary>The connection whose manager leads to the store; null if no call is repeated.</summary>
+    internal DockerApi? Cluster { get; init; }
+
     /// <summary>What all its pushes have uploaded.</summary>
     public long SentBytes => _sentBytes;
 
     /// <summary>All images, the newest first.</summary>
     public async Task<IReadOnlyList<ImageRecord>> ListAsync(CancellationToken cancellation) =>
-        [.. (await CallAsync(async () => await _client.GetFromJsonAsync("/images", StoreJson.Default.IReadOnlyListImageRecord, cancellation)))!.Where(record => record.Digest is not null).OrderByDescending(record => record.Changed)];
+        [.. (await RetryAsync(RecordsAsync, cancellation)).Where(record => record.Digest is not null)
+            .OrderByDescending(record => record.Changed)];
 
     /// <summary>Sends what the store lacks of an image.</summary>
     /// <param name="isDeployed">Whether it goes when no service needs it.</param>
     /// <param name="progress">Is told how many bytes have been sent.</param>
     public Task<PushResult> PushAsync(ImageArchive archive, string name, string tag, bool isDeployed, IProgress<long>? progress, CancellationToken cancellation) =>
-        PushAsync(archive, archive.Root, archive.Images, name, tag, isDeployed, progress, cancellation);
+        RetryAsync(stop => PushAsync(archive, archive.Root, archive.Images, name, tag, isDeployed, progress, stop), cancellation);
 
     /// <summary>Gives a deployed image another tag.</summary>
-    public async Task TagAsync(ImageRecord image, string tag, CancellationToken cancellation)
-    {
-        using var read = new HttpRequestMessage(HttpMethod.Get, $"/v2/{image.Name}/manifests/{image.Tag}");
-        using var manifest = await AskAsync(read, cancellation);
-        using var write = new HttpRequestMessage(HttpMethod.Put, $"/v2/{image.Name}/manifests/{tag}?deployed")
-        {
-            Content = new ByteArrayContent(await manifest.Content.ReadAsByteArrayAsync(cancellation)),
-        };
-        using var answer = await AskAsync(write, cancellation);
-    }
+    public async Task TagAsync(ImageRecord image, string tag, CancellationToken cancellation) =>
+        await TagAsync(image.Name, tag, new Manifest(await ReadAsync(image.Name, $"manifests/{image.Tag}", cancellation)), cancellation);
 
     /// <summary>The architectures that the index under a tag has; none if there is no such index.</summary>
     public async Task<IReadOnlyList<string>> ArchitecturesAsync(string name, string tag, CancellationToken cancellation) =>
@@ -73,16 +70,49 @@ public sealed class StoreClient : IDisposable
         var others = (await IndexAsync(name, tag, cancellation)).Where(image => ArchitectureOf(image) != architecture);
         var added = archive.Root.Describe(new JsonObject { ["os"] = "linux", ["architecture"] = architecture });
         var index = Manifest.IndexOf([.. others.Select(image => image.DeepClone()), added]);
-        await PushAsync(archive, index, [archive.Root], name, tag, isDeployed: true, progress: null, cancellation);
+        await RetryAsync(
+            stop => PushAsync(archive, index, [archive.Root], name, tag, isDeployed: true, progress: null, stop), cancellation);
     }
 
     private static string ArchitectureOf(JsonObject image) => image["platform"]?["architecture"]?.GetValue<string>() ?? "";
 
-    private async Task<IEnumerable<JsonObject>> IndexAsync(string name, string tag, CancellationToken cancellation)
+    private Task<IEnumerable<JsonObject>> IndexAsync(string name, string tag, CancellationToken cancellation) =>
+        RetryAsync<IEnumerable<JsonObject>>(async stop =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/manifests/{tag}");
+            using var answer = await CallAsync(() => _client.SendAsync(request, stop));
+            return answer.IsSuccessStatusCode ? new Manifest(await answer.Content.ReadAsByteArrayAsync(stop)).Images : [];
+        }, cancellation);
+
+    private async Task<IReadOnlyList<ImageRecord>> RecordsAsync(CancellationToken cancellation) =>
+        (await CallAsync(() => _client.GetFromJsonAsync("/images", StoreJson.Default.IReadOnlyListImageRecord, cancellation)))!;
+
+    private Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/manifests/{tag}");
-        using var answer = await CallAsync(() => _client.SendAsync(request, cancellation));
-        return answer.IsSuccessStatusCode ? new Manifest(await answer.Content.ReadAsByteArrayAsync(cancellation)).Images : [];
+        var attempts = 0;
+        return Cluster is null ? work(cancellation) : ManagerWatch.RetryAsync(Cluster, async stop =>
+        {
+            try
+            {
+                attempts++;
+                return await work(stop);
+            }
+            catch (DockerException e) when (e.Status == 502 && attempts > 1)
+            {
+                // The routing mesh still sends requests to the replica on the lost manager's node.
+                throw new DockerConnectionException(e.Message, isRefused: false);
+            }
+        }, cancellation);
+    }
+
+    private Task<byte[]> ExchangeAsync(HttpMethod method, string path, byte[]? body, CancellationToken cancellation) =>
+        RetryAsync(stop => ExchangeOnceAsync(method, path, body, stop), cancellation);
+
+    private async Task<byte[]> ExchangeOnceAsync(HttpMethod method, string path, byte[]? body, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : new ByteArrayContent(body) };
+        using var answer = await AskAsync(request, cancellation);
+        return await answer.Content.ReadAsByteArrayAsync(cancellation);
     }
 
     /// <param name="root">What the tag names.</param>
@@ -108,7 +138,7 @@ public sealed class StoreClient : IDisposable
                     return;
                 // A layer that was left out is lost only if the registry has answered, and not the engine of a stopped manager.
                 if (part.From < 0)
-                    await ListAsync(cancellation);
+                    await RecordsAsync(cancellation);
                 await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
             }
             finally
@@ -131,12 +161,8 @@ public sealed class StoreClient : IDisposable
     }
 
     /// <param name="path">manifests/TAG or blobs/DIGEST.</param>
-    internal async Task<byte[]> ReadAsync(string name, string path, CancellationToken cancellation)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/{path}");
-        using var answer = await AskAsync(request, cancellation);
-        return await answer.Content.ReadAsByteArrayAsync(cancellation);
-    }
+    internal Task<byte[]> ReadAsync(string name, string path, CancellationToken cancellation) =>
+        ExchangeAsync(HttpMethod.Get, $"/v2/{name}/{path}", body: null, cancellation);
 
     /// <summary>Reads a blob of any size.</summary>
     internal async Task ReadBlobAsync(string name, string digest, Func<Stream, Task> read, CancellationToken cancellation)
@@ -146,32 +172,29 @@ public sealed class StoreClient : IDisposable
         await read(await answer.Content.ReadAsStreamAsync(cancellation));
     }
 
-    internal async Task PutBlobAsync(string name, byte[] content, CancellationToken cancellation)
-    {
-        var path = $"/v2/{name}/blobs/uploads/?digest={Manifest.DigestOf(content)}";
-        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = new ByteArrayContent(content) };
-        using var answer = await AskAsync(request, cancellation);
-    }
+    internal Task PutBlobAsync(string name, byte[] content, CancellationToken cancellation) =>
+        ExchangeAsync(HttpMethod.Post, $"/v2/{name}/blobs/uploads/?digest={Manifest.DigestOf(content)}", content, cancellation);
 
     /// <summary>Names an image whose blobs are there. It goes when no service needs it.</summary>
-    internal async Task TagAsync(string name, string tag, Manifest manifest, CancellationToken cancellation)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Put, $"/v2/{name}/manifests/{tag}?deployed") { Content = new ByteArrayContent(manifest.Content) };
-        using var answer = await AskAsync(request, cancellation);
-    }
+    internal Task TagAsync(string name, string tag, Manifest manifest, CancellationToken cancellation) =>
+        ExchangeAsync(HttpMethod.Put, $"/v2/{name}/manifests/{tag}?deployed", manifest.Content, cancellation);
 
-    public async Task RemoveAsync(ImageRecord image, CancellationToken cancellation)
+    public Task RemoveAsync(ImageRecord image, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Delete, $"/v2/{image.Name}/manifests/{image.Tag}");
-        using var answer = await AskAsync(request, cancellation);
+        var attempts = 0;
+        return RetryAsync(async stop =>
+        {
+            // The attempt whose answer was lost may have removed it.
+            if (attempts++ > 0 && !(await RecordsAsync(stop)).Any(IsPresent))
+                return [];
+            return await ExchangeOnceAsync(HttpMethod.Delete, $"/v2/{image.Name}/manifests/{image.Tag}", body: null, stop);
+        }, cancellation);
+
+        bool IsPresent(ImageRecord record) => (record.Name, record.Tag, record.Digest) == (image.Name, image.Tag, image.Digest);
     }
 
     /// <summary>Makes the replicas copy what they lack now, and not within the next minute.</summary>
-    public async Task SynchronizeAsync(CancellationToken cancellation)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/copy");
-        using var answer = await AskAsync(request, cancellation);
-    }
+    public Task SynchronizeAsync(CancellationToken cancellation) => ExchangeAsync(HttpMethod.Post, "/copy", body: null, cancellation);
 
     public void Dispose() => _client.Dispose();
 

@@ -30,13 +30,13 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     public async Task<StoreClient?> FindAsync(CancellationToken cancellation)
     {
         if (await IsLimitedAsync(cancellation))
-            return new(new ManagerRegistry(api));
+            return Relayed();
         if (await ServiceAsync(cancellation) is not { } service || await KeyAsync(cancellation) is not { } key)
             return null;
         if (await RunningAsync(cancellation) == 0)
             throw new CommandException("the built-in registry has no running task. To repair it: skep image up");
         return PrefersManager && (_isRelayed ??= await ManagerRegistry.AnswersAsync(api, cancellation))
-            ? new(new ManagerRegistry(api))
+            ? Relayed()
             : await OpenAsync(key, ImageOf(service), cancellation);
     }
 
@@ -56,7 +56,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <param name="isDryRun">Whether only its name is wanted.</param>
     public async Task<ServiceImage> EnsureImageAsync(string? given, CancellationToken cancellation, bool isDryRun = false)
     {
-        var name = given ?? await (isDryRun ? SystemImageNameAsync(cancellation) : DistributeSystemImageAsync(cancellation));
+        var name = given ?? await api.RetryAsync(
+            () => isDryRun ? SystemImageNameAsync(cancellation) : DistributeSystemImageAsync(cancellation), cancellation);
         if (isDryRun && given is null && await ServiceAsync(cancellation) is null)
             say("start   the built-in registry, which brings Skep's image to the nodes. See: skep image up --dry-run");
         var isOurs = name.StartsWith($"{Registry}/", StringComparison.Ordinal);
@@ -67,7 +68,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     public async Task<StoreClient> NeedAsync(CancellationToken cancellation)
     {
         if (await IsLimitedAsync(cancellation))
-            return new(new ManagerRegistry(api));
+            return Relayed();
         if (await ServiceAsync(cancellation) is not { } service || StoreSpec.IsPinned(service))
             return await UpAsync(new StoreOptions(), cancellation);
         await new StoreScale(api, this).FitAsync(StoreSpec.ReplicasOf(service), cancellation);
@@ -124,8 +125,15 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <summary>The way leads through a container on the manager's node, so it is there wherever the Docker API is reached, and needs no open port.</summary>
     internal async Task<StoreClient> OpenAsync(StoreKey key, string image, CancellationToken cancellation)
     {
-        var program = await RelayImageAsync(image, cancellation);
-        return new StoreClient(key, _ => ValueTask.FromResult(RunOnManager(program, "connect")));
+        var (manager, program) = (api.Endpoint, await api.RetryAsync(() => RelayImageAsync(image, cancellation), cancellation));
+        async ValueTask<Stream> ConnectAsync(CancellationToken stop)
+        {
+            if (api.Endpoint is var current && current != manager)
+                (manager, program) = (current, await RelayImageAsync(image, stop));
+            var relay = RunOnManager(program, "connect");
+            return new ManagerWatch(api).Guard(relay);
+        }
+        return new StoreClient(key, ConnectAsync) { Cluster = api };
     }
 
     /// <summary>The registry's own image if the manager has it, or else the system image.</summary>
@@ -139,6 +147,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
         api.Endpoint ?? DockerEndpoint.Find(host),
         "run", "-i", "--rm", "--network", "host", "--userns", "host", "--log-driver", "none", "--read-only",
         "--cap-drop", "ALL", image, "image", command);
+
+    private StoreClient Relayed() => new(new ManagerRegistry(api)) { Cluster = api };
 
     /// <summary>Only admins of the whole cluster get the key, and may run the relay on the manager's engine.</summary>
     private async Task<bool> IsLimitedAsync(CancellationToken cancellation) => await api.PermitAsync(cancellation) != Docker.Access.Permit.All;

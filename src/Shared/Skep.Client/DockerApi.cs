@@ -149,9 +149,10 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Stays with the manager that is in use now, for several calls to its engine. It ends with this connection.</summary>
-    public DockerApi OnThisManager()
+    /// <param name="lost">When it is cancelled, requests fail at once as if they had timed out.</param>
+    public DockerApi OnThisManager(CancellationToken lost = default)
     {
-        var (connection, endpoint) = (_connection.ToCurrentManager(), Endpoint);
+        var (connection, endpoint) = (_connection.ToCurrentManager(lost), Endpoint);
         return new(connection, _policy with { Timeout = TimeSpan.Zero }, []) { _endpoint = () => endpoint };
     }
 

@@ -24,7 +24,7 @@ public sealed class RegistryImages(OperationContext context, DockerApi api)
             && !name.StartsWith($"{project}/", StringComparison.Ordinal))
             throw new CommandException($"a deployer pushes only images whose names begin with {project}/. "
                 + $"Run: docker tag {given} {project}/{given} && skep image push {project}/{given}");
-        using var docker = await LocalDocker.ForAsync(api, context.Host, cancellation);
+        using var docker = await LocalDocker.ForOwnImagesAsync(api, context.Host, cancellation);
         using var archive = await context.NewStatusLine().DuringAsync(docker.SaveAsync(given, cancellation), () => $"exporting {given}");
         using var store = await _service.NeedAsync(cancellation);
         name = await _service.PrefixAsync(cancellation) + name;

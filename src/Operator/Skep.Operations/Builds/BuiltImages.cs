@@ -57,41 +57,13 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
         if (users.Count == 0)
             return false;
         (_store, _prefix) = (await _service.FindAsync(cancellation), await _service.PrefixAsync(cancellation));
-        var records = _store is null ? [] : await _store.ListAsync(cancellation);
-        var nodes = await api.Nodes.ListAsync(cancellation);
-        var running = await api.Services.ListAsync(cancellation, Filter.Stack(Project.Name));
-        List<Types.ServiceSpec> Present(string key) =>
-            [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
-        StoredBuilds Stored(string key) =>
-            new(records.Where(record => record.Name == NameOf(key)), Present(key).Select(spec => spec.Image()));
-
-        var docker = _docker = await LocalDocker.ForAsync(api, host, cancellation);
-        var builder = new ImageBuilder(_compose, _builds, docker, _context.Output);
-        List<ImageBuild> needed = [];
-        foreach (var group in users)
+        // A build on a manager's engine is lost with that manager, and begins again on the next one.
+        return await api.RetryAsync(async () =>
         {
-            var architectures = BuildPlatform.Candidates([.. group.Select(user => user.Spec)], Present(group.Key), nodes);
-            var build = await builder.PrepareAsync(group.Key, PlatformOf(group.Key, architectures), cancellation);
-            if (rebuilds || Stored(build.Key).WithHash(build.Hash, build.NotBefore) is not { } record)
-            {
-                needed.Add(build);
-                continue;
-            }
-            Use(build, group, Stored(build.Key).ReferenceOf(record));
-            _kept.Add(record.Name);
-        }
-        if (needed.Count == 0)
-            return true;
-
-        var names = needed.ConvertAll(build => NameOf(build.Key));
-        _export = new(_context, docker, async stop =>
-            _store is null || rebuilds ? [] : await KnownLayers.ReadAsync(_store, records, names, stop));
-        var commit = Commit.OfAsync(_compose.Sources.Folder, cancellation);
-        var built = await BuildOnceAsync(builder, needed, rebuilds, Stored, cancellation);
-        var archives = await _export.FinishAsync(cancellation);
-        foreach (var (build, id) in built)
-            Use(build, users[build.Key], Place(build, id, BuiltTag.Of(await commit, build.Hash, id), Stored(build.Key), archives));
-        return true;
+            await ForgetBuildAsync();
+            var docker = _docker = await LocalDocker.ForAsync(api, host, cancellation);
+            return await docker.WatchAsync(stop => BuildOnAsync(docker, users, api, rebuilds, stop), cancellation);
+        }, cancellation);
     }
 
     /// <returns>Null unless it was just built, and is yet to be pushed.</returns>
@@ -149,10 +121,59 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await ForgetBuildAsync();
+        _store?.Dispose();
+    }
+
+    private async Task<bool> BuildOnAsync(
+        LocalDocker docker, ILookup<string, WantedService> users, DockerApi api, bool rebuilds, CancellationToken cancellation)
+    {
+        var records = _store is null ? [] : await _store.ListAsync(cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        var running = await api.Services.ListAsync(cancellation, Filter.Stack(Project.Name));
+        List<Types.ServiceSpec> Present(string key) =>
+            [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
+        StoredBuilds Stored(string key) =>
+            new(records.Where(record => record.Name == NameOf(key)), Present(key).Select(spec => spec.Image()));
+
+        var builder = new ImageBuilder(_compose, _builds, docker, _context.Output);
+        List<ImageBuild> needed = [];
+        foreach (var group in users)
+        {
+            var architectures = BuildPlatform.Candidates([.. group.Select(user => user.Spec)], Present(group.Key), nodes);
+            var build = await builder.PrepareAsync(group.Key, PlatformOf(group.Key, architectures), cancellation);
+            if (rebuilds || Stored(build.Key).WithHash(build.Hash, build.NotBefore) is not { } record)
+            {
+                needed.Add(build);
+                continue;
+            }
+            Use(build, group, Stored(build.Key).ReferenceOf(record));
+            _kept.Add(record.Name);
+        }
+        if (needed.Count == 0)
+            return true;
+
+        var names = needed.ConvertAll(build => NameOf(build.Key));
+        _export = new(_context, docker, async stop =>
+            _store is null || rebuilds ? [] : await KnownLayers.ReadAsync(_store, records, names, stop));
+        var commit = Commit.OfAsync(_compose.Sources.Folder, cancellation);
+        var built = await BuildOnceAsync(builder, needed, rebuilds, Stored, cancellation);
+        var archives = await _export.FinishAsync(cancellation);
+        foreach (var (build, id) in built)
+            Use(build, users[build.Key], Place(build, id, BuiltTag.Of(await commit, build.Hash, id), Stored(build.Key), archives));
+        return true;
+    }
+
+    private async Task ForgetBuildAsync()
+    {
         if (_export is not null)
             await _export.DisposeAsync();
         _docker?.Dispose();
-        _store?.Dispose();
+        (_export, _docker) = (null, null);
+        _lines.Clear();
+        _kept.Clear();
+        _missing.Clear();
+        _untagged.Clear();
     }
 
     private static string TitleOf(string name, string tag) => PlanText.ShortImage($"{StoreService.Registry}/{name}:{tag}");

@@ -17,27 +17,42 @@ public sealed record LocalEngine(string Name, string Platform);
 
 /// <summary>The engine that builds: the one that the user's docker command talks to, unless that is a manager's which the user may not use.</summary>
 /// <param name="address">Another engine than that of the docker command; empty for this machine's.</param>
-/// <param name="cluster">Null unless the docker command talks to the same manager.</param>
-public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposable
+/// <param name="manager">Null unless the docker command talks to the manager in use.</param>
+/// <param name="sharesConnection">Whether the cluster's connection has the same rights on the engine as the docker command.</param>
+public sealed class LocalDocker(string? address, ManagerWatch? manager = null, bool sharesConnection = false) : IDisposable
 {
     private const string HostVariable = "SKEP_BUILD_HOST";
 
     private DockerApi? _own;
+    private bool _followsManager = true;
 
-    internal DockerApi Api => cluster ?? (_own ??= DockerApi.Connect(
-        new SocketsHttpHandler { ConnectCallback = (_, _) => ValueTask.FromResult<Stream>(Dial()), UseProxy = false }, "the build engine"));
+    internal DockerApi Api => sharesConnection ? manager!.Api : _own ??= DockerApi.Connect(
+        new SocketsHttpHandler { ConnectCallback = (_, _) => ValueTask.FromResult<Stream>(Dial()), UseProxy = false }, "the build engine");
 
     /// <param name="host">The value of -H, which only says where to deploy.</param>
     public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation)
     {
         if (Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen)
-            return new(chosen, cluster: null);
+            return new(chosen);
         if (host is not null)
-            return new(address: null, cluster: null);
-        return await cluster.PermitAsync(cancellation) == Docker.Access.Permit.All
-            ? new(address: null, cluster)
-            : new(await cluster.MayUseEngineAsync(cancellation) ? null : "", cluster: null);
+            return new(address: null);
+        var isAdmin = await cluster.PermitAsync(cancellation) == Docker.Access.Permit.All;
+        return isAdmin || await cluster.MayUseEngineAsync(cancellation)
+            ? new(address: null, new ManagerWatch(cluster), sharesConnection: isAdmin)
+            : new(address: "");
     }
+
+    /// <summary>The engine that has the user's own images. Another manager may have an older image of the same name.</summary>
+    public static async Task<LocalDocker> ForOwnImagesAsync(DockerApi cluster, string? host, CancellationToken cancellation)
+    {
+        var docker = await ForAsync(cluster, host, cancellation);
+        docker._followsManager = false;
+        return docker;
+    }
+
+    /// <inheritdoc cref="ManagerWatch.RunAsync"/>
+    internal Task<T> WatchAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken cancellation) =>
+        manager is null ? work(cancellation) : manager.RunAsync(work, cancellation);
 
     /// <exception cref="CommandException">It cannot be reached.</exception>
     public async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
@@ -60,7 +75,11 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
         }
     }
 
-    public void Dispose() => _own?.Dispose();
+    public void Dispose()
+    {
+        _own?.Dispose();
+        manager?.Dispose();
+    }
 
     /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
     public async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
@@ -82,11 +101,19 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
         start.RedirectStandardInput = input is not null;
         using var process = Start(start);
         await using var errors = Console.OpenStandardError();
-        var copy = process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
-        await ComposeProgram.WriteInputAsync(process, input, cancellation);
-        await copy;
-        await process.WaitForExitAsync(cancellation);
-        return process.ExitCode == 0;
+        try
+        {
+            var copy = process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
+            await ComposeProgram.WriteInputAsync(process, input, cancellation);
+            await copy;
+            await process.WaitForExitAsync(cancellation);
+            return process.ExitCode == 0;
+        }
+        catch (OperationCanceledException) when (manager?.Lost.IsCancellationRequested == true)
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
     }
 
     /// <summary>Takes an image out of the engine, into a temporary file.</summary>
@@ -133,6 +160,10 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
             foreach (var name in (string[])["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"])
                 start.Environment.Remove(name);
             start.Environment[address.Length > 0 ? "DOCKER_HOST" : "DOCKER_CONTEXT"] = address.Length > 0 ? address : "default";
+        }
+        else if (_followsManager && manager?.Api.Endpoint is { HasManagerList: true } inUse)
+        {
+            start.Environment["DOCKER_HOST"] = inUse.Address;
         }
         start.RedirectStandardOutput = true;
         try

@@ -44,6 +44,8 @@ internal sealed class ApiConnection : IDisposable
 
     private TimeProvider Clock { get; }
 
+    private CancellationToken Lost { get; init; }
+
     /// <summary>It shares their connections, so it need not be disposed.</summary>
     public static ApiConnection ToAny(IReadOnlyList<ApiConnection> all, TimeProvider clock) =>
         new([.. all.SelectMany(one => one._managers)], [.. all.SelectMany(one => one._names)], all[0]._headers, clock, (_, _) => { })
@@ -52,10 +54,11 @@ internal sealed class ApiConnection : IDisposable
         };
 
     /// <summary>The same connections, but only to the manager in use. The result must not be disposed.</summary>
-    public ApiConnection ToCurrentManager()
+    public ApiConnection ToCurrentManager(CancellationToken lost)
     {
         var current = Current;
-        return _any is null ? this : new([_managers[current]], [_names[current]], _headers, Clock, (_, _) => { }) { Timeout = Timeout };
+        return _any is null ? this
+            : new([_managers[current]], [_names[current]], _headers, Clock, (_, _) => { }) { Timeout = Timeout, Lost = lost };
     }
 
     /// <param name="read">Gets the body of a successful answer, and disposes it or passes it on. The timeout covers this too.</param>
@@ -158,7 +161,7 @@ internal sealed class ApiConnection : IDisposable
         CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(timeout, Clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token, Lost);
         try
         {
             return await read(await _http.SendAsync(request, limit.Token), limit.Token);
