@@ -26,6 +26,7 @@ internal sealed class HelperServices(
     private readonly StackObjects _objects = VolumeProgram.Objects(context.Api);
     private readonly HelperLeftovers _leftovers = new(context);
     private readonly Lock _gate = new();
+    private readonly DockerEndpoint? _firstManager = context.Api.Endpoint;
     private Task<VolumeProgram>? _program;
     private string? _hostname;
 
@@ -36,7 +37,7 @@ internal sealed class HelperServices(
         {
             try
             {
-                return await StartAsync(program, spec, cancellation);
+                return await _api.RetryAsync(() => StartAsync(program, spec, cancellation), cancellation);
             }
             catch (CommandException e) when (attempt < AttemptsAfter(e))
             {
@@ -194,19 +195,34 @@ internal sealed class HelperServices(
             await startHelper();
             return await HelperSockets.GreetAsync(key, await HelperSockets.ReachAsync(name, cancellation), role, cancellation);
         }
-        var tunnel = new HelperTunnel(context, host, program.Image, _objects.FullName(Network));
-        var stream = tunnel.Open(name);
+        var manager = new ManagerWatch(_api);
+        Stream? stream = null;
         try
         {
-            await Task.WhenAll(startHelper(), tunnel.JoinAsync(stream, cancellation));
-            return await HelperSockets.GreetAsync(key, stream, role, cancellation);
+            return await manager.RunAsync(async stop =>
+            {
+                if (manager.Api.Endpoint != _firstManager)
+                    await ProvideImageAsync(manager.Api, program.Image, stop);
+                var tunnel = new HelperTunnel(context, manager, host, program.Image, _objects.FullName(Network));
+                stream = tunnel.Open(name);
+                await Task.WhenAll(startHelper(), tunnel.JoinAsync(stop));
+                return await HelperSockets.GreetAsync(key, stream, role, stop);
+            }, cancellation);
         }
         catch (Exception e)
         {
-            await stream.DisposeAsync();
+            manager.Dispose();
+            await (stream?.DisposeAsync() ?? default);
             if (e is IOException { InnerException: CommandException reason })
                 throw new TunnelException(reason.Message) { Details = reason.Details };
             throw;
         }
+    }
+
+    /// <summary>Only the command's first manager is sure to have the system image, and docker run has no credentials to pull it.</summary>
+    private async Task ProvideImageAsync(DockerApi manager, string image, CancellationToken cancellation)
+    {
+        if (SystemImage.TagOf(image) is not null && !await SystemImageLoader.HasAsync(manager, image, cancellation))
+            await new SystemImageLoader(manager, SystemImage.Find(), context.Progress.Report).LoadOnManagerAsync(cancellation);
     }
 }

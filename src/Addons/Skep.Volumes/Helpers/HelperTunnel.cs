@@ -11,8 +11,9 @@ namespace Skep.Volumes.Helpers;
 /// container is joining. If that fails the container's start, its address stays allocated until the engine restarts,
 /// and the network cannot be removed. A running container can try again, which releases the address.
 /// </remarks>
+/// <param name="manager">The one whose engine runs it.</param>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-internal sealed class HelperTunnel(DeployContext context, string? host, string image, string network)
+internal sealed class HelperTunnel(DeployContext context, ManagerWatch manager, string? host, string image, string network)
 {
     private const int MaxAttempts = 5;
 
@@ -22,27 +23,32 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
 
     private readonly string _name = $"{VolumeProgram.Stack}_tunnel-{context.NewId()}";
-    private readonly DockerEndpoint _manager = context.Api.Endpoint ?? DockerEndpoint.Find(host);
+    private readonly DockerApi _engine = manager.Api;
+    private ProcessStream? _process;
 
     /// <summary>Starts the container, which ends when the stream is disposed. It is usable after <see cref="JoinAsync"/>.</summary>
-    public ProcessStream Open(string helper) => DockerStream.Open(_manager, "run", "-i", "--rm", "--name", _name,
-        "--network", "none", "--log-driver", "none", "--read-only", "--cap-drop", "ALL", image, "volume", "connect", "--to", helper);
+    public Stream Open(string helper)
+    {
+        _process = DockerStream.Open(_engine.Endpoint ?? DockerEndpoint.Find(host), "run", "-i", "--rm", "--name", _name,
+            "--network", "none", "--log-driver", "none", "--read-only", "--cap-drop", "ALL", image, "volume", "connect", "--to", helper);
+        return manager.Guard(_process);
+    }
 
     /// <summary>Returns early if docker run has failed. The stream then reports why.</summary>
-    public async Task JoinAsync(ProcessStream stream, CancellationToken cancellation)
+    public async Task JoinAsync(CancellationToken cancellation)
     {
-        if (!await WaitUntilRunningAsync(stream, cancellation))
+        if (!await WaitUntilRunningAsync(_process!, cancellation))
             return;
         // It is not cancelled, because a container that ends while it joins leaks its address too.
-        await context.Api.Networks.DisconnectAsync("none", _name, force: false, CancellationToken.None);
+        await _engine.Networks.DisconnectAsync("none", _name, force: false, CancellationToken.None);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await context.Api.Networks.ConnectAsync(network, _name, endpoint: null, CancellationToken.None);
+                await _engine.Networks.ConnectAsync(network, _name, endpoint: null, CancellationToken.None);
                 return;
             }
-            catch (DockerException) when (attempt < MaxAttempts)
+            catch (DockerException e) when (attempt < MaxAttempts && !RetryPolicy.IsOutage(e))
             {
                 await Task.Delay(PollInterval * attempt, context.Clock, CancellationToken.None);
             }
@@ -54,10 +60,8 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
         var poller = new Poller(context.Clock, StartTimeout) { Interval = PollInterval };
         for (; !stream.HasExited; await poller.NextAsync(cancellation))
         {
-            if (await context.Api.Containers.ListRunningAsync(cancellation, Filter.Name(_name)) is [_, ..])
+            if (await _engine.Containers.ListRunningAsync(cancellation, Filter.Name(_name)) is [_, ..])
                 return true;
-            if (context.Api.Endpoint is { } current && current != _manager)
-                throw new TunnelException($"{_manager.Address} stopped responding while the helper container started");
             if (poller.HasTimedOut)
             {
                 throw new CommandException($"the helper container {_name} does not start on the manager's node. "

@@ -48,8 +48,6 @@ internal sealed class BackupRun(
     public static async Task<BackupRun> CreateAsync(
         VolumeContext context, BackupJob job, bool stops, bool isForced, CancellationToken cancellation)
     {
-        foreach (var location in job.Locations)
-            await location.EnsureRecordAsync(context.Api, cancellation);
         var records = await BackupRecord.ListAsync(context.Api, cancellation);
         BackupRecord RecordOf(string volume) =>
             records.GetValueOrDefault(volume) ?? throw new CommandException($"the storage of {volume} has just been changed. Try again");

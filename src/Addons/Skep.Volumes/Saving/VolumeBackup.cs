@@ -69,16 +69,49 @@ public sealed class VolumeBackup(VolumeContext context)
             ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
         .Select(project => (IReadOnlyList<BackupJob>)[.. project]);
 
+    /// <summary>Helpers end with the manager that relays to them. The backup is then undone, and begins again through another.</summary>
     /// <returns>One for each job. A failure is noted in the volumes' records too.</returns>
     /// <exception cref="CommandException">Nothing was begun, or it was interrupted.</exception>
-    public async Task<IReadOnlyList<BackupResult>> RunAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
+    public Task<IReadOnlyList<BackupResult>> RunAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
+    {
+        var (attempts, current) = (0, jobs.ToList());
+        return context.Api.RetryAsync(async () =>
+        {
+            using var manager = new ManagerWatch(context.Api);
+            if (attempts++ > 0)
+                await PrepareRepeatAsync(jobs, cancellation);
+            // It is not cancelled with the manager: its helpers may have started through the next one.
+            var results = await manager.RunAsync(_ => RunOnceAsync(current, cancellation), cancellation);
+            var error = results.Select(result => result.Error).FirstOrDefault(found => found is not null);
+            return error is not null && await manager.WasInterruptedAsync(cancellation) ? throw manager.Outage(error.Message) : results;
+        }, cancellation);
+    }
+
+    /// <summary>The undo does not wait for the services that it starts, and their hooks need running containers.</summary>
+    private async Task PrepareRepeatAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
+    {
+        context.Report($"the backup of {string.Join(", ", jobs.Select(job => job.Plan.VolumeNames))} lost its manager, and starts again");
+        await new PauseRecovery(context).RunAsync(jobs.SelectMany(job => job.Plan.Names).ToHashSet(), cancellation);
+        List<MovedService> services = [.. jobs.SelectMany(job => job.Plan.Services)];
+        await new Poller(context.Clock, context.Timeout)
+            .UntilAsync(() => new ServicePlaces(context).AreRunningAsync(services, cancellation), cancellation);
+    }
+
+    /// <param name="jobs">Their locations get their records, which a repeat must not create again.</param>
+    private async Task<IReadOnlyList<BackupResult>> RunOnceAsync(List<BackupJob> jobs, CancellationToken cancellation)
     {
         await using var command = new VolumeCommand(context, "skep volume backup");
         await command.BeginAsync([.. jobs.Select(job => job.Plan)], cancellation);
         cancellation = command.Token;
         var runs = new List<BackupRun>();
-        foreach (var job in jobs)
+        foreach (var (index, job) in jobs.Index().ToList())
+        {
+            var locations = new List<BackupLocation>();
+            foreach (var location in job.Locations)
+                locations.Add(BackupLocation.Of(await location.EnsureRecordAsync(context.Api, cancellation)));
+            jobs[index] = job with { Locations = locations };
             runs.Add(await BackupRun.CreateAsync(context, job, MayStop && Stops(job.Plan), IsForced, cancellation));
+        }
         await using var helpers = await HelperGroup.StartAsync(context, runs.Select(run => run.HelperSpec), cancellation);
         IEnumerable<BackupRun> Healthy() =>
             runs.Where(run => run.Error is null && !(IsAllOrNothing && runs.Exists(other => other.Error is not null)));
