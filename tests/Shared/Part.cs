@@ -10,6 +10,7 @@ internal enum Part
     Devices, // devices, GPUs, privileged services, and the runtime wrapper
     Disaster, // skep cluster recover
     Donors, // join tokens with limits, and untrusted nodes
+    Failover, // commands whose manager is killed or cut off
     Folders, // mounted folders and files, and real programs that use them
     Health1, // the health status under single faults, and pairs of them
     Health2, // the same, with other faults
