@@ -20,7 +20,7 @@ public sealed class BackupOrders(DeployContext context)
             Labels = order.ToLabels(),
             Data = "A running skep volume backup waits for the scheduler.\n"u8.ToArray(),
         };
-        var id = await _api.Configs.CreateAsync(spec, CancellationToken.None);
+        var id = await CreateAsync(spec);
         try
         {
             for (var poller = new Poller(context.Clock) { Interval = TimeSpan.FromSeconds(1) }; !order.HasEnded;)
@@ -67,6 +67,10 @@ public sealed class BackupOrders(DeployContext context)
         var order = open.Order with { State = state, Snapshots = snapshots };
         return _api.Configs.UpdateAsync(open.Id, spec => spec.Labels = order.ToLabels(), cancellation);
     }
+
+    /// <summary>After a lost answer, the scheduler may have changed the labels. But no other order has this random name.</summary>
+    private Task<string> CreateAsync(Types.ConfigSpec spec) => _api.CreateAsync("/configs/create", spec, CancellationToken.None,
+        findId: async () => (await _api.Configs.FindByNameAsync(spec.Name, CancellationToken.None))?.ID);
 }
 
 /// <param name="Volumes">Their names on the engines.</param>
