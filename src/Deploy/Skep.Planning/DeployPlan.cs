@@ -64,6 +64,9 @@ public sealed record DeployPlan
     /// <summary>Releases for what runs already, which are recorded first.</summary>
     public IReadOnlyList<Release> Adopted { get; init; } = [];
 
+    /// <inheritdoc cref="PartialRelease.LeftUnfinished"/>
+    public IReadOnlyList<string> LeftUnfinished { get; init; } = [];
+
     /// <summary>Whether the last successful release differs, though the services may not.</summary>
     public bool IsNewRelease { get; init; }
 

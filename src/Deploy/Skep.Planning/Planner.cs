@@ -46,6 +46,9 @@ public static class Planner
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
         var last = adopted is [.., var running] ? running : cluster.Releases.Current;
         var record = release.IsPartial ? PartialRelease.Complete(release, last?.Content, cluster) : release;
+        var left = PartialRelease.LeftUnfinished(release, last?.Content, cluster);
+        findings.AddRange(left.Select(service => new Finding(service,
+            "it stays as an interrupted release has left it. To settle that, deploy the whole project or roll back", IsRefusal: false)));
         var volumes = placement.Volumes.Select(volume => deployment.IsAddon ? volume : FirstStarts.Mark(volume, options));
         var plan = new DeployPlan
         {
@@ -70,8 +73,10 @@ public static class Planner
             HasEdges = cluster.Others.Any(service => service.Spec.Name == Routes.EdgeNames.Edge),
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,
+            LeftUnfinished = left,
             KnownNotes = (cluster.Services.Count > 0 ? cluster.Releases.Current?.Notes : null) ?? [],
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
+                || !left.SequenceEqual(cluster.Releases.Current?.Left ?? [])
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };
         // Data finds no node either while a device is missing, and the advice to move or abandon it would mislead.

@@ -13,6 +13,9 @@ public enum RecoveryDoubt
     FirstDeployment,
     Takeover,
     Addon,
+
+    /// <summary>What ran before the release was itself half a release.</summary>
+    EarlierRelease,
     TooLarge,
     Migration,
     ReplacedData,
@@ -38,6 +41,7 @@ public static class RecoveryDoubts
         RecoveryDoubt.FirstDeployment => "nothing ran before it",
         RecoveryDoubt.Takeover => "it was taking the project over from docker compose, whose containers may be stopped",
         RecoveryDoubt.Addon => "an older version of an add-on may not read what a newer one has stored",
+        RecoveryDoubt.EarlierRelease => "the release before it was interrupted too",
         RecoveryDoubt.TooLarge => "the former specs were too large to record",
         RecoveryDoubt.Migration => "a job of it has started, and may have changed data",
         RecoveryDoubt.ReplacedData => "a volume's data was replaced or moved",

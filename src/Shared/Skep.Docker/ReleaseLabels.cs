@@ -14,11 +14,14 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     public bool IsMixed => Text(".mixed") == "true";
 
-    /// <summary>Whether some of its changes may be applied, and others not.</summary>
+    /// <summary>Whether the project may be a mix of two releases.</summary>
     public bool IsUnfinished => Outcome == "deploying" || IsMixed;
 
     /// <summary>The services that it has removed, or was about to.</summary>
     public IReadOnlyList<string> Removed => List(".removed");
+
+    /// <summary>The services that an interrupted release has changed, and that this one, or its undo, has left so.</summary>
+    public IReadOnlyList<string> Left => List(".left");
 
     /// <summary>Why the leader has not rolled it back.</summary>
     public RecoveryDoubt Doubt => Enum.TryParse<RecoveryDoubt>(Text(".doubt"), out var doubt) ? doubt : RecoveryDoubt.None;

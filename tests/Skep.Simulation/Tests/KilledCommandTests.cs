@@ -183,6 +183,35 @@ public sealed class KilledCommandTests
     });
 
     [Fact]
+    public void The_report_says_that_the_leader_will_act() => AssertBreaks(null, async world =>
+    {
+        await KillAsync(world, s_update, specs => specs.Contains("env=2", StringComparison.Ordinal));
+        await world.WaitAsync(seconds: 40);
+        Assert.Contains("The leader will roll it back",
+            Assert.Single(world.Leader.ProblemsOf(ComposeFile.Stack)).Text, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deployment_of_other_services_does_not_hide_an_interrupted_change(bool rollsBack) => AssertBreaks(null, async world =>
+    {
+        await KillAsync(world, s_update, specs => specs.Contains("env=2", StringComparison.Ordinal));
+        var worker = Planning.Releases.PartialRelease.Select(Scenario.First.Deployment, ["worker"]);
+        for (var round = 0; round < 2; round++)
+        {
+            await world.RunAsync(context => new Stacks.Engine.DeployEngine(context).DeployAsync(worker, new(), default));
+            await world.WaitAsync(seconds: 120);
+            Assert.Equal("Release 3 of app did not include app_db, which an interrupted release has changed.",
+                Assert.Single(world.Leader.ProblemsOf(ComposeFile.Stack)).Text);
+        }
+        await world.RunAsync(rollsBack
+            ? context => new Stacks.Engine.DeployEngine(context).RollBackAsync(ComposeFile.Stack, 3, new(), default)
+            : ProjectWorld.Deploy(Scenario.First));
+        Assert.Empty(world.Leader.ProblemsOf(ComposeFile.Stack));
+    });
+
+    [Fact]
     public void A_declined_plan_writes_nothing_and_leaves_the_work_to_the_leader() => AssertBreaks(null, async world =>
     {
         await KillAsync(world, s_update, specs => specs.Contains("env=2", StringComparison.Ordinal));

@@ -8,7 +8,7 @@ public sealed record ReleaseTag(string Project, int Number, long Time)
 {
     /// <summary>The release whose code may have written last; null if the project has none.</summary>
     internal static ReleaseTag? Of(ReleaseHistory history) =>
-        (history.Latest is { Outcome: Release.Deploying } or { IsMixed: true } ? history.Latest : history.Current) is { } release
+        (history.Latest is { IsUnfinished: true } ? history.Latest : history.Current) is { } release
             ? Of(release)
             : null;
 

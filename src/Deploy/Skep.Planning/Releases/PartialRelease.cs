@@ -43,6 +43,23 @@ public static class PartialRelease
         ],
     };
 
+    /// <summary>The other services that an interrupted release has changed or removed, so that they do not run as recorded.</summary>
+    internal static List<string> LeftUnfinished(Deployment part, Deployment? last, ClusterFacts cluster)
+    {
+        if (!part.IsPartial || cluster.Releases.Latest is not { IsUnfinished: true } latest)
+            return [];
+        static (string?, string?) VersionOf(ServiceSpec? spec) => (Labels.VersionOf(spec), spec?.Image());
+        var attempts = cluster.Releases.SinceCurrent.Where(release => release.Outcome != Release.Succeeded).ToList();
+        bool Differs(string name) => VersionOf(cluster.FindService(name)?.Spec)
+            != VersionOf(last?.Services.FirstOrDefault(service => service.Name == name)?.Spec);
+        return
+        [
+            .. attempts.SelectMany(release => release.Content?.Services ?? []).Where(service => !service.RunsOnce)
+                .Select(service => service.Name).Union(attempts.SelectMany(release => release.Removed)).Union(latest.Left)
+                .Except(part.Services.Select(service => service.Name)).Where(Differs).Order(StringComparer.Ordinal),
+        ];
+    }
+
     /// <summary>Adds the other services that run, with their networks and files, from the last release.</summary>
     internal static Deployment Complete(Deployment part, Deployment? last, ClusterFacts cluster)
     {

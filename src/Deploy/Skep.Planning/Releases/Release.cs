@@ -24,8 +24,14 @@ public sealed record Release(string Project, int Number)
 
     public string Outcome { get; init; } = Deploying;
 
-    /// <summary>Whether it did not succeed, and some of its changes may not be undone.</summary>
+    /// <summary>Whether some of its changes may not be undone. If it has succeeded, those are an earlier release's.</summary>
     public bool IsMixed { get; init; }
+
+    /// <inheritdoc cref="ReleaseLabels.IsUnfinished"/>
+    public bool IsUnfinished => Outcome == Deploying || IsMixed;
+
+    /// <inheritdoc cref="ReleaseLabels.Left"/>
+    public IReadOnlyList<string> Left { get; init; } = [];
 
     /// <summary>The services that it has removed, or was about to. Nothing else tells that from a removal by hand.</summary>
     public IReadOnlyList<string> Removed { get; init; } = [];
@@ -76,6 +82,7 @@ public sealed record Release(string Project, int Number)
             Outcome = labels.Outcome,
             IsMixed = labels.IsMixed,
             Removed = labels.Removed,
+            Left = labels.Left,
             Doubt = labels.Doubt,
             Action = labels.Action,
             Restored = labels.Restored,
@@ -109,7 +116,7 @@ public sealed record Release(string Project, int Number)
             (".volumes", Names(spec => spec.Mounts().Any(VolumeLabels.IsNamed))), (".backups", Names(spec => VolumeLabels.HasSchedule(spec.Labels))),
             (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
             (".notes", string.Join(' ', Notes)), (".removed", string.Join(' ', Removed)),
-            (".doubt", Doubt == RecoveryDoubt.None ? "" : $"{Doubt}"),
+            (".doubt", Doubt == RecoveryDoubt.None ? "" : $"{Doubt}"), (".left", string.Join(' ', Left)),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

@@ -19,6 +19,7 @@ public sealed record ReleaseJournal(long Began, RecoveryDoubt Doubt, IReadOnlyLi
         var doubt = isTakeover ? RecoveryDoubt.Takeover
             : plan.Release.IsAddon ? RecoveryDoubt.Addon
             : before.Services.Count == 0 ? RecoveryDoubt.FirstDeployment
+            : before.Releases.Latest?.IsUnfinished == true ? RecoveryDoubt.EarlierRelease
             : plan.Volumes.Any(volume => volume.IsAbandoned) ? RecoveryDoubt.ReplacedData
             : RecoveryDoubt.None;
         var changes = plan.Services.Where(step => step.IsChange).Select(step => new ServiceChange(step.Present?.Spec, step.Spec))

@@ -19,33 +19,27 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         await using var leases = new Leases(context, "the automatic rollback");
         await leases.LockProjectAsync(project, TimeSpan.Zero, cancellation);
         var history = await _store.ReadAsync(project, cancellation);
-        if (history.Latest is not ({ Outcome: Release.Deploying } or { IsMixed: true })
+        if (history.Latest is not { IsUnfinished: true, Outcome: not Release.Succeeded }
             || await _store.FindAsync(history.Latest.ConfigName, digest, cancellation) is not var (release, journal))
             return new(false, "another command has taken over");
 
-        var (doubt, outcome) = journal is null
-            ? Decline(RecoveryDoubt.TooLarge, "")
+        if (release.Outcome == Release.Deploying)
+            release = release with { Outcome = Release.Interrupted };
+        var (ended, outcome) = journal is null
+            ? Decline(release, RecoveryDoubt.TooLarge, "")
             : await UndoAsync(release, journal, leases, cancellation);
-        var previous = history.All.LastOrDefault(other => other.Number < release.Number);
         await leases.KeepAsync(cancellation);
-        await _store.UpdateAsync(release with
-        {
-            Outcome = release.Outcome == Release.Deploying ? Release.Interrupted : release.Outcome,
-            // What ran before may itself have been half a release.
-            IsMixed = doubt != RecoveryDoubt.None || previous is { Outcome: Release.Deploying } or { IsMixed: true },
-            Doubt = doubt,
-            Removed = outcome.IsDone ? [] : release.Removed,
-        }, cancellation);
+        await _store.UpdateAsync(ended, cancellation);
         return outcome;
     }
 
-    private static (RecoveryDoubt, RecoveryOutcome) Decline(RecoveryDoubt doubt, string details) =>
-        (doubt, RecoveryOutcome.Of(doubt, details));
+    private static (Release, RecoveryOutcome) Decline(Release release, RecoveryDoubt doubt, string details) =>
+        (release with { IsMixed = true, Doubt = doubt }, RecoveryOutcome.Of(doubt, details));
 
     private static List<string> ChangedBy(DeployPlan plan) =>
         [.. plan.Services.Where(step => step.IsChange).Select(step => step.Name).Union(plan.Removed.Select(service => service.Spec.Name))];
 
-    private async Task<(RecoveryDoubt, RecoveryOutcome)> UndoAsync(
+    private async Task<(Release, RecoveryOutcome)> UndoAsync(
         Release release, ReleaseJournal journal, Leases leases, CancellationToken cancellation)
     {
         var specs = journal.Changes.SelectMany(change => new[] { change.Former, change.Wanted }).OfType<Types.ServiceSpec>();
@@ -53,10 +47,10 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         var cluster = await ReadAsync(release, cancellation);
         var undo = AbandonedUndo.Of(release, journal, cluster);
         if (undo.Plan is not { } plan)
-            return Decline(undo.Doubt, undo.Subject);
+            return Decline(release, undo.Doubt, undo.Subject);
         if (await context.Api.PreviewAsync(RoleChecks.RequestOf(plan), cancellation) is { } admission
             && admission.Refusals.Concat(admission.ObjectRefusals).FirstOrDefault().Value is { } refusal)
-            return Decline(RecoveryDoubt.NotAllowed, refusal);
+            return Decline(release, RecoveryDoubt.NotAllowed, refusal);
 
         var writer = new ProjectWriter(context, project, leases, new Registries(context));
         await new Rollout(context, plan, cluster, writer, leases, DeployOptions.DefaultTimeout).UndoAsync(waits: true);
@@ -69,14 +63,18 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         };
         var changed = ChangedBy(plan);
         if (changed.FindAll(name => !IsRestored(name)) is [_, ..] failed)
-            return (RecoveryDoubt.Failed, new(false, $"the leader could not roll back {string.Join(", ", failed)}"));
+        {
+            return (release with { IsMixed = true, Doubt = RecoveryDoubt.Failed },
+                new(false, $"the leader could not roll back {string.Join(", ", failed)}"));
+        }
+        var left = string.Join(", ", undo.Left);
+        if (changed.Count == 0 && undo.Left.Count > 0)
+            return Decline(release, RecoveryDoubt.ChangedSince, left);
         var done = changed.Count == 0
-            ? "the leader found nothing to undo"
+            ? "the leader found nothing left to undo"
             : $"the leader undid its changes to {string.Join(", ", changed)}";
-        return undo.Left.Count == 0
-            ? (RecoveryDoubt.None, new(true, done))
-            : (RecoveryDoubt.ChangedSince,
-                new(changed.Count > 0, $"{done}. It left {string.Join(", ", undo.Left)}, which somebody has changed since"));
+        return (release with { IsMixed = undo.Left.Count > 0, Left = undo.Left, Removed = [] },
+            new(true, undo.Left.Count == 0 ? done : $"{done}. It left {left}, which somebody has changed since"));
     }
 
     private async Task<ClusterFacts> ReadAsync(Release release, CancellationToken cancellation) =>

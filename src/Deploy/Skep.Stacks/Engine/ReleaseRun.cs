@@ -42,8 +42,10 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             if (unrelated is null)
                 await _untried.PassAsync();
             await _routes.EndAsync(cancellation);
+            var left = plan.LeftUnfinished;
             if (release is not null)
-                await SaveAsync(release with { Outcome = Release.Succeeded }, CancellationToken.None);
+                await SaveAsync(
+                    release with { Outcome = Release.Succeeded, IsMixed = left.Count > 0, Left = left }, CancellationToken.None);
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
@@ -153,7 +155,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             var damaged = await _untried.FailAsync(cancellation);
             await RestoreAsync(waits: !isInterrupted && !cancellation.IsCancellationRequested);
             // What ran before may itself have been half a release.
-            if (ended is not null && before.Releases.Latest is not ({ Outcome: Release.Deploying } or { IsMixed: true }))
+            if (ended is not null && before.Releases.Latest?.IsUnfinished != true)
                 await SaveAsync(ended, CancellationToken.None);
             await PruneAsync();
             var state = UndoResult.Of(plan.Project, before, await ReadAsync(_releases.Current?.Content ?? plan.Release));

@@ -1,5 +1,6 @@
 using Skep.Planning;
 using Skep.Planning.Projects;
+using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
@@ -41,6 +42,11 @@ public sealed class ProjectRestart(DeployContext context, string project)
             throw new CommandException($"{project} has no running services. See: skep ps -p {project}");
         if (!options.IsDryRun)
         {
+            if (cluster.Releases.Latest is { Outcome: Release.Deploying } killed)
+            {
+                context.Progress.Report($"warning: release {killed.Number} of {project} was interrupted. After this restart, the leader "
+                    + $"does not roll it back: deploy again, or run: skep rollback {project}");
+            }
             var writer = new ProjectWriter(context, project, leases, new Registries(context));
             var rollout = new Rollout(context, plan, cluster, writer, leases, options.Timeout);
             try

@@ -29,7 +29,7 @@ public sealed record AbandonedRelease(IReadOnlyList<Config> Leases, Config Recor
             var isHolders = holder.Label(LeaseLabels.Recover) is null
                 ? work.Labels.Outcome == "deploying"
                 : holder.Label(LeaseLabels.Release) == work.Digest;
-            if (work.Labels.IsUnfinished && isHolders)
+            if (work.Labels is { IsUnfinished: true, Outcome: not "succeeded" } && isHolders)
                 yield return work;
         }
     }

@@ -85,7 +85,15 @@ internal static class AccessCommand
     }
 
     /// <summary>It has the fields that all commands on hosts have.</summary>
-    internal static JsonObject ToJson(AccessResult result) => result.Change is not null ? Json.Changes([result.Change]) : new()
+    internal static JsonObject ToJson(AccessResult result)
+    {
+        var json = result.Change is not null ? Json.Changes([result.Change]) : HostsJson(result);
+        if (result.Variables is { } variables)
+            json["environment"] = Json.Object(variables);
+        return json;
+    }
+
+    private static JsonObject HostsJson(AccessResult result) => new()
     {
         ["cluster"] = result.Cluster.Cluster?.ID,
         ["managers"] = result.Cluster.Managers,
@@ -94,6 +102,5 @@ internal static class AccessCommand
         ["seconds"] = Json.Seconds(result.Elapsed),
         ["failures"] = Json.Object(result.Hosts.Failures),
         ["user"] = result.User is { } user ? ToJson(user) : new JsonObject { ["name"] = result.Name },
-        ["environment"] = Json.Object(result.Variables ?? new Dictionary<string, string>()),
     };
 }

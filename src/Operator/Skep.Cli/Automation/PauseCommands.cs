@@ -8,8 +8,8 @@ namespace Skep.Cli.Automation;
 internal static class PauseCommands
 {
     public static Command Pause(Option<string?> host) => Switch(host, isPaused: true, new("pause", """
-        Pause rebalancing, cron jobs, autoscaling and GitOps. Failed tasks are still replaced, and your own commands
-        still work. Skipped cron runs are recorded in the history.
+        Pause rebalancing, cron jobs, autoscaling, GitOps, and the cleanup after killed commands. Failed tasks are
+        still replaced, and your own commands still work. Skipped cron runs are recorded in the history.
 
         Examples:
           skep cluster pause

@@ -11,14 +11,25 @@ namespace Skep.Operations.Containers;
 /// </summary>
 public static class NodeDocker
 {
+    /// <summary>docker exec ends with it, and without a word, when its manager goes down. So may the command itself.</summary>
+    private const int LostConnection = 255;
+
     private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(2);
 
     /// <returns>The exit code of the docker command.</returns>
     public static async Task<int> RunAsync(TaskContainer container, IEnumerable<string> arguments, CancellationToken cancellation)
     {
         if (container.Manager is { } manager)
-            return await RunAsync(new ProcessStartInfo(
+        {
+            var exit = await RunAsync(new ProcessStartInfo(
                 "docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
+            if (exit == LostConnection && await IsLostAsync(container, cancellation))
+            {
+                await Console.Error.WriteLineAsync(
+                    $"skep: the connection to {manager.Address} was lost. The command is not repeated, and may still be running");
+            }
+            return exit;
+        }
 
         var folder = Directory.CreateTempSubdirectory("skep-");
         Exception? failure = null;
@@ -36,6 +47,20 @@ public static class NodeDocker
         {
             await end.CancelAsync();
             folder.Delete(recursive: true);
+        }
+    }
+
+    private static async Task<bool> IsLostAsync(TaskContainer container, CancellationToken cancellation)
+    {
+        using var api = container.Connect();
+        try
+        {
+            await api.Swarm.GetAsync(cancellation);
+            return api.Endpoint?.Address != container.Manager!.Address;
+        }
+        catch (CommandException e)
+        {
+            return RetryPolicy.IsOutage(e);
         }
     }
 

@@ -47,7 +47,8 @@ public static class DownOperation
         await ProjectContext.RequireAccessAsync(api, project, cancellation);
         using var engines = new NodeEngines(context, api);
         var printer = new PlanPrinter(context);
-        var removal = new ProjectRemoval(new(api, context.Clock, printer), project, engines, request.Timeout)
+        var deploy = await ProjectContext.WithUserAsync(new(api, context.Clock, printer), cancellation);
+        var removal = new ProjectRemoval(deploy, project, engines, request.Timeout)
         {
             WithoutSsh = new HelperVolumeRemover(new VolumeSession(context, api, new() { Timeout = request.Timeout }).Context),
         };

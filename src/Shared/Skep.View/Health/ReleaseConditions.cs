@@ -87,23 +87,8 @@ internal sealed class ReleaseConditions(HealthFacts facts)
             : Remedy.Of($"{Run.RollBackProject(project, current.Number).In(suffix)} restores release {current.Number}");
         if (latest.Outcome == "deploying" || latest.IsMixed)
         {
-            var doubt = latest.Labels.Doubt;
-            var deploy = Run.AsDeveloper($"skep deploy -p {project}").In(suffix);
-            var (what, remedy) = latest.Action == "rollback"
-                ? ($"rollback of {application} to release {latest.Restored}",
-                    Remedy.Of($"{Run.RollBackProject(project, latest.Restored).In(suffix)} finishes it"))
-                : ($"deployment of release {latest.Number} of {application}", doubt switch
-                {
-                    RecoveryDoubt.FirstDeployment or RecoveryDoubt.Takeover =>
-                        Remedy.Of($"{deploy} finishes it; or {Run.AsDeveloper($"skep down -p {project}").In(suffix)} removes it"),
-                    RecoveryDoubt.Migration or RecoveryDoubt.NewImage or RecoveryDoubt.ReplacedData => Remedy.Of(
-                        $"{deploy} finishes it{Remedy.If(!restore.IsEmpty, $"; or {restore}, which may not suit the data as it is now")}"),
-                    _ => Remedy.Of($"{Remedy.If(!restore.IsEmpty, $"{restore}; or ")}deploy again"),
-                });
-            yield return new(Cause.ReleaseInterrupted, Severity.Warning, subject,
-                $"The {what} was interrupted and not undone, "
-                + (services.Count == 0 ? "and has left no service." : "so its services may be a mix of two releases.")
-                + (doubt == RecoveryDoubt.None ? "" : $" The leader did not roll it back, because {doubt.Reason()}."), remedy, latest.Time);
+            yield return UnfinishedRelease.Of(application, latest, restore, hasServices: services.Count > 0,
+                awaitsLeader: !facts.IsPaused && facts.Releases.AwaitsLeader(application));
             yield break;
         }
         if (current is null)

@@ -30,8 +30,12 @@ internal sealed class ReleaseRecords
     /// <summary>A deployment renews its lease every few seconds.</summary>
     private static readonly TimeSpan s_leaseAge = TimeSpan.FromSeconds(25);
 
+    /// <summary>The leader acts after 70 s, and a new leader starts counting again.</summary>
+    private static readonly TimeSpan s_recoveryAge = TimeSpan.FromMinutes(3);
+
     private readonly ILookup<string, ConfigRow> _releases;
     private readonly HashSet<string> _leases;
+    private readonly HashSet<string> _stamped;
 
     public ReleaseRecords(IReadOnlyList<ConfigRow> configs, DateTimeOffset now)
     {
@@ -39,6 +43,13 @@ internal sealed class ReleaseRecords
         _releases = kinds[RecordLabels.Release].ToLookup(config =>
             HealthFacts.Split(config.Labels.GetValueOrDefault(RecordLabels.Project, "")).Name + HealthFacts.Split(config.Name).Suffix);
         _leases = [.. kinds[RecordLabels.Lease].Where(lease => now - lease.UpdatedAt < s_leaseAge).Select(lease => lease.Name)];
+        _stamped =
+        [
+            .. from lease in kinds[RecordLabels.Lease]
+               where now - lease.UpdatedAt < s_recoveryAge && lease.Labels.ContainsKey(LeaseLabels.Stamp)
+                   && lease.Labels.ContainsKey(LeaseLabels.Release)
+               select lease.Name,
+        ];
     }
 
     public IEnumerable<string> Projects => _releases.Select(project => project.Key);
@@ -50,11 +61,19 @@ internal sealed class ReleaseRecords
     public ReleaseRow? Current(string project) => Of(project).FirstOrDefault(release => release.Outcome == Succeeded);
 
     /// <summary>Whether a command is changing the project.</summary>
-    public bool IsLocked(string project) => _leases.Count > 0 && HealthFacts.Split(project) is var (name, suffix)
-        && _leases.Contains(RecordLabels.NameOf(name, $"project.{RecordLabels.Lease}") + suffix);
+    public bool IsLocked(string project) => _leases.Count > 0 && _leases.Contains(LeaseOf(project));
+
+    /// <summary>Whether the leader has yet to decide about the release of a killed command.</summary>
+    public bool AwaitsLeader(string project) => _stamped.Contains(LeaseOf(project));
 
     /// <summary>Whether a command is using a volume, whose services it may have stopped.</summary>
     public bool IsVolumeLocked(string volume) => _leases.Contains(RecordLabels.LeaseOf(RecordLabels.Volume, volume));
+
+    private static string LeaseOf(string project)
+    {
+        var (name, suffix) = HealthFacts.Split(project);
+        return RecordLabels.LeaseOf(RecordLabels.ProjectLease, name) + suffix;
+    }
 
     private static ReleaseRow RowOf(ConfigRow config)
     {

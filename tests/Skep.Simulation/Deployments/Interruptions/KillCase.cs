@@ -33,13 +33,13 @@ internal sealed record KillCase(Scenario Scenario)
             {
                 await Scenario.PrepareAsync(world);
                 await Before(world);
-                var (before, process) = (world.Specs, world.NewProcess(stoppedAfter: write));
+                var (before, earlier, process) = (world.Specs, LatestIn(world), world.NewProcess(stoppedAfter: write));
                 await process.RunAsync(Scenario.Command);
                 if (!(isKilled = process.IsStopped))
                     return;
                 await Meanwhile(world);
                 await (mutant?.Invoke(world) ?? Task.CompletedTask);
-                doubts += await CheckAsync(world, before) ? 1 : 0;
+                doubts += await CheckAsync(world, before, earlier) ? 1 : 0;
             });
             if (violation is not null)
                 return violation with { Message = $"killed after write {write}: {violation.Message}" };
@@ -47,18 +47,23 @@ internal sealed record KillCase(Scenario Scenario)
         return Doubt != RecoveryDoubt.None && doubts == 0 ? new("the case has its doubt", $"no kill led to {Doubt}", default) : null;
     }
 
+    private static ReleaseLabels? LatestIn(ProjectWorld world) => world.Cluster.State.Configs.Values
+        .Select(config => new ReleaseLabels(config.Spec.Annotations.Labels))
+        .Where(labels => labels.Number > 0).MaxBy(labels => labels.Number);
+
+    /// <param name="earlier">The latest release before the command.</param>
     /// <returns>Whether the leader had to be in doubt.</returns>
-    private async Task<bool> CheckAsync(ProjectWorld world, string before)
+    private async Task<bool> CheckAsync(ProjectWorld world, string before, ReleaseLabels? earlier)
     {
         await world.WaitAsync(seconds: 55);
-        var latest = world.Cluster.State.Configs.Values.Select(config => new ReleaseLabels(config.Spec.Annotations.Labels))
-            .Where(labels => labels.Number > Scenario.Earlier.Length).MaxBy(labels => labels.Number);
+        var latest = LatestIn(world) is { } found && found.Number != earlier?.Number ? found : null;
         var (left, isInDoubt) = (world.Specs, Doubt != RecoveryDoubt.None && latest?.IsUnfinished == true && IsInDoubt(world));
         await world.WaitAsync(seconds: 65);
 
         var (now, notes) = (world.Specs, world.Leader.Notes);
         var problem = world.Leader.ProblemsOf(ComposeFile.Stack).FirstOrDefault(problem => problem.Cause == Cause.ReleaseInterrupted);
-        var isWhole = latest?.Outcome == "succeeded" ? now == left : now == before;
+        var wasWhole = earlier?.IsUnfinished != true;
+        var isWhole = latest?.Outcome == "succeeded" ? now == left : wasWhole && now == before;
         if (isInDoubt)
         {
             var writes = world.Leader.Attempts.SelectMany(attempt => attempt.Writes);
@@ -70,7 +75,7 @@ internal sealed record KillCase(Scenario Scenario)
                 $"expected {Doubt}. The problem: {problem?.Text} The history: {notes.FirstOrDefault()}");
         }
         world.Require(isWhole || problem is not null, Promise.WholeOrNamed, $"no problem is reported for\n{now}\nwhich was\n{before}");
-        if (!isInDoubt)
+        if (!isInDoubt && wasWhole)
         {
             var isNoted = latest?.IsUnfinished == true ? notes is [{ What: RecoveryNote.RolledBack }] : notes.Count == 0;
             world.Require(isWhole && problem is null && isNoted, Promise.RolledBack,

@@ -71,6 +71,15 @@ internal static class KillCases
             IsInDoubt = world => world.Specs.Contains("env=2", StringComparison.Ordinal),
             Mutant = Hide("/configs", config => (string?)config["Spec"]!["Name"] == "app_data.volume"),
         },
+        ["second kill in a row"] = s_update with
+        {
+            Before = world => new CommandProcess(world.Cluster, world.Api, "the first job")
+            {
+                StopsWhen = () => world.Specs.Contains("env=2", StringComparison.Ordinal),
+            }.RunAsync(s_update.Scenario.Command),
+            Doubt = RecoveryDoubt.EarlierRelease,
+            Mutant = Instead(context => new DeployEngine(context).RollBackAsync(ComposeFile.Stack, 1, new(), default)),
+        },
         ["forged stamp"] = s_update with
         {
             Before = Do(world => world.User = s_deployer),

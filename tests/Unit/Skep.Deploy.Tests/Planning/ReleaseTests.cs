@@ -24,7 +24,8 @@ public sealed class ReleaseTests : PlanFixture
                 "shop", 7)
             { Outcome = Release.Failed, Previous = 5, User = "a@b", Commit = "abc", Time = DateTimeOffset.UnixEpoch.AddDays(1) };
         var read = Release.Parse(new() { Labels = release.ToLabels(), Data = ReleaseContent.Write(content) })!;
-        Assert.Equal(release, read with { Content = null, RunningJobs = release.RunningJobs, Removed = release.Removed });
+        Assert.Equal(release,
+            read with { Content = null, RunningJobs = release.RunningJobs, Removed = release.Removed, Left = release.Left });
         Assert.True(ReleaseContent.AreEqual(read.Content, content));
         Assert.Equal("text"u8.ToArray(), read.Content!.Configs[0].Content);
         Assert.Empty(read.Content.Secrets[0].Content);
