@@ -140,11 +140,16 @@ public sealed class ConsolidationTests
     /// <summary>Leaves four machines, each with some of the replicas.</summary>
     private static async Task GrowAndShrinkAsync(AutoscaledCluster cluster, int replicas, CancellationToken cancellation = default)
     {
-        cluster.StartWatch(cancellation);
+        using var growth = new CancellationTokenSource();
+        cluster.StartWatch(growth.Token);
         await cluster.ScaleAsync(s_web, 16);
         await cluster.Loop.Delay(TimeSpan.FromMinutes(3));
         Assert.Equal(16, cluster.RunningOf(s_web));
+        // A watch that looks while the tasks stop finds one machine spare before the other, and empties them in turn.
+        Interrupt(growth);
         await cluster.ScaleAsync(s_web, replicas);
+        await cluster.Loop.Delay(TimeSpan.FromSeconds(15));
+        cluster.StartWatch(cancellation);
     }
 
     /// <summary>CancelAsync would leave the simulation's thread.</summary>
