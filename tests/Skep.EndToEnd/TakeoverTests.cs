@@ -81,8 +81,9 @@ public sealed class TakeoverTests : IAsyncLifetime
             var adopting = SkepTool.Try("-H", Skepd, "adopt");
             await Task.Delay(random.Next(100, 2_500));
             await Hosts.Kill("h1", "skepd");
-            await adopting;
+            // The command may wait for its manager, and go on.
             await SkepdPeer.StartBeside(Hosts, "h1");
+            await adopting;
             // Whoever manages the cluster by now answers here.
             await NothingHasChanged(Skepd, containers, objects, hasVersions: false);
             var isSkepds = (await Command.Run(Cluster.DockerCli, ["-H", Skepd, "version", "--format", "{{range .Server.Components}}{{.Details}}{{end}}"], Limit)).Out.Contains("SwarmManager:engine", StringComparison.Ordinal) is false;

@@ -55,6 +55,11 @@ internal sealed class ManagerHandler(Uri address, HttpMessageHandler connections
             .FirstOrDefault(part => !part.StartsWith("v1.", StringComparison.Ordinal));
         var answer = await base.SendAsync(request, cancellationToken);
         Learn(route, answer);
+        if (route == "skep" && await IsForStockManagerAsync(answer, cancellationToken))
+        {
+            answer.Content.Dispose();
+            (answer.StatusCode, answer.Content) = (HttpStatusCode.NotFound, new StringContent("""{"message":"page not found"}"""));
+        }
         if (!HasBeenManager || _isStock || IsFromSkepd(answer) || route is not ("version" or "info" or "networks" or "skep"))
             return answer;
 
@@ -67,6 +72,18 @@ internal sealed class ManagerHandler(Uri address, HttpMessageHandler connections
     }
 
     private static bool IsFromSkepd(HttpResponseMessage answer) => answer.Headers.Server.Any(server => server.Product?.Name == "Skep");
+
+    /// <summary>A skepd in front of a stock manager says that it is no manager, which is no outage.</summary>
+    private async Task<bool> IsForStockManagerAsync(HttpResponseMessage answer, CancellationToken cancellation)
+    {
+        if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || !IsFromSkepd(answer)
+            || new DockerException(503, await answer.Content.ReadAsStringAsync(cancellation)).Error != DockerError.NotManager)
+            return false;
+        using var question = new HttpRequestMessage(HttpMethod.Get, new Uri(address, "/version"));
+        using var version = await base.SendAsync(question, cancellation);
+        return ApiConnection.Parse<Types.SystemVersion>(await version.Content.ReadAsStringAsync(cancellation))?.Components?
+            .Find(component => component.Name == "Skep")?.Details?.GetValueOrDefault("SwarmManager") == "engine";
+    }
 
     private void Learn(string? route, HttpResponseMessage answer)
     {

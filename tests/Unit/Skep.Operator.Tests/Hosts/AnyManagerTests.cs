@@ -128,6 +128,16 @@ public sealed class AnyManagerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_skepd_in_front_of_a_stock_manager_lacks_its_own_routes_and_is_not_waited_for()
+    {
+        using var api = Connect(RetryPolicy.DefaultTimeout);
+        await ReadAsync(api);
+        _managers[0].FrontsStock = true;
+        var refusal = await Assert.ThrowsAsync<DockerException>(() => api.ReadBytesAsync("/skep/backup", Cancellation));
+        Assert.Equal(DockerError.UnknownRoute, refusal.Error);
+    }
+
+    [Fact]
     public async Task An_old_engine_that_answers_for_a_stopped_skepd_is_left()
     {
         _managers[0].IsOldWorker = true;
@@ -174,6 +184,8 @@ public sealed class AnyManagerTests : IDisposable
 
         public bool LacksLeader { get; set; }
 
+        public bool FrontsStock { get; set; }
+
         public TaskCompletionSource News { get; } = new();
 
         public ConcurrentQueue<string> Requests { get; } = new();
@@ -188,11 +200,13 @@ public sealed class AnyManagerTests : IDisposable
             if (path == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
             var isRefused = IsOldWorker && path is not ("/_ping" or "/version" or "/networks" or "/skep/admission");
+            isRefused |= FrontsStock && path == "/skep/backup";
+            var text = FrontsStock ? """{"Components":[{"Name":"Skep","Details":{"SwarmManager":"engine"}}]}""" : name;
             var answer = new HttpResponseMessage
             {
                 Content = path == "/stream"
                     ? new StreamContent(new Pipe().Reader.AsStream())
-                    : new StringContent(isRefused ? """{"message":"This node is not a swarm manager."}""" : name),
+                    : new StringContent(isRefused ? """{"message":"This node is not a swarm manager."}""" : text),
             };
             answer.Headers.Add("Api-Version", "1.41");
             if (isRefused || (IsUnavailable && path != "/_ping"))
