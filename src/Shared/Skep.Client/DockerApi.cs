@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Skep.Client.Objects;
 using Skep.Client.Transport;
+using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Docker.Json;
 
@@ -22,9 +23,6 @@ public delegate void PartWriter(ReadOnlySpan<byte> part);
 /// </remarks>
 public sealed class DockerApi : IDisposable
 {
-    /// <summary>Who manages the swarm, in what skepd says of itself.</summary>
-    private const string SwarmManager = "SwarmManager";
-
     private const int MostTries = 5;
 
     /// <summary>Each connection over ssh is a session of its own there, and sshd allows ten (MaxSessions).</summary>
@@ -339,15 +337,15 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>Whether skepd manages the swarm here, and not the engine.</summary>
     public async Task<bool> IsSkepAsync(CancellationToken cancellation) =>
-        await FindSkepdAsync(cancellation) is { } skepd && skepd.Details?.GetValueOrDefault(SwarmManager) != "engine";
+        await FindSkepdAsync(cancellation) is { } skepd && !skepd.IsManagedByEngine();
 
     /// <summary>Whether skepd has a part in a cluster here, as a manager or as one that stands by.</summary>
     public async Task<bool> HasPartAsync(CancellationToken cancellation) =>
-        (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault(SwarmManager) == "skepd";
+        (await FindSkepdAsync(cancellation))?.IsManagedBySkepd() == true;
 
     /// <summary>What skepd says of itself, also while the engine beside it manages a swarm; null if only an engine answers.</summary>
     public async Task<Types.ComponentVersion?> FindSkepdAsync(CancellationToken cancellation) =>
-        (await VersionAsync(cancellation)).Components?.Find(component => component.Name == "Skep");
+        (await VersionAsync(cancellation)).Skepd();
 
     /// <summary>Passes on the parts of an answer's body as they arrive.</summary>
     /// <exception cref="CommandException">There is no answer, the manager refuses the request, or the answer ends early.</exception>
@@ -397,7 +395,7 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>This connection's role and namespace. Stock managers and those of 0.2.0 do not say them, so there it is an admin's.</summary>
     public async Task<Permit> PermitAsync(CancellationToken cancellation) =>
-        (_lastVersion ?? await VersionAsync(cancellation)).Components?.Find(component => component.Name == "Skep")
+        (_lastVersion ?? await VersionAsync(cancellation)).Skepd()
             ?.Details?.GetValueOrDefault("Permit") is { } permit ? Permit.Parse(permit) : Permit.All;
 
     /// <summary>Asks whether this user's role and namespace allow some writes.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using Skep.Work;
 
 namespace Skep.Client;
 
@@ -33,7 +34,7 @@ public static class LogOrder
             while (true)
             {
                 next = source.MoveNextAsync().AsTask();
-                if (goesOn && held.Count > 0 && (time.GetElapsedTime(since) >= LongestWait || !await EndsWithinAsync(next, Pause, time)))
+                if (goesOn && held.Count > 0 && (time.GetElapsedTime(since) >= LongestWait || !await next.EndsWithinAsync(Pause, time)))
                 {
                     foreach (var line in Take(held, held.Count))
                         yield return line;
@@ -73,16 +74,6 @@ public static class LogOrder
             await next.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
             await source.DisposeAsync();
         }
-    }
-
-    internal static async Task<bool> EndsWithinAsync(Task task, TimeSpan limit, TimeProvider time)
-    {
-        if (task.IsCompleted)
-            return true;
-        using var enough = new CancellationTokenSource();
-        var ended = await Task.WhenAny(task, Task.Delay(limit, time, enough.Token)) == task;
-        await enough.CancelAsync();
-        return ended;
     }
 
     /// <summary>Removes the oldest lines. Lines of one task keep their order, since a sort by time alone could exchange those of one moment.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Skep.Work;
 
 namespace Skep.Client;
 
@@ -22,7 +23,7 @@ internal static partial class TtyLogStream
         while (true)
         {
             var reading = stream.ReadAsync(buffer, cancellation).AsTask();
-            if (Prefix().IsMatch(pending) && !await LogOrder.EndsWithinAsync(reading, PartialLineDelay, clock))
+            if (Prefix().IsMatch(pending) && !await reading.EndsWithinAsync(PartialLineDelay, clock))
             {
                 yield return Parse(pending);
                 pending = "";

@@ -27,6 +27,16 @@ public static class Waiting
         await task;
     }
 
+    /// <summary>Whether a task ends before the timeout. The task itself continues.</summary>
+    public static async Task<bool> EndsWithinAsync(this Task task, TimeSpan timeout, TimeProvider time)
+    {
+        if (task.IsCompleted)
+            return true;
+        var due = new TaskCompletionSource();
+        using var timer = time.CreateTimer(_ => due.TrySetResult(), null, timeout, Timeout.InfiniteTimeSpan);
+        return await Task.WhenAny(task, due.Task) == task;
+    }
+
     /// <summary>CancelAsync runs the callbacks on the thread pool, which simulated code must not use.</summary>
     public static void CancelInline(this CancellationTokenSource source)
     {

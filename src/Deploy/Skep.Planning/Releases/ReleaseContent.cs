@@ -30,17 +30,20 @@ public static class ReleaseContent
             .Select(service => KeyValuePair.Create(service.Key, (JsonNode?)service.BindNode)));
         json["configData"] = new JsonObject(deployment.Configs.Where(config => config.Content.Length > 0)
             .Select(config => KeyValuePair.Create(config.Name, (JsonNode?)Convert.ToBase64String(config.Content))));
-        if (Pack(json).Length > MaxBytesWithConfigs)
+        var packed = Pack(json);
+        if (packed.Length > MaxBytesWithConfigs)
+        {
             json.Remove("configData");
+            packed = Pack(json);
+        }
         ReleaseJournal[] choices = journal is null ? [] : [journal, new(journal.Began, RecoveryDoubt.TooLarge, [])];
         foreach (var choice in choices)
         {
             json["undo"] = ToJson(choice);
-            if (Pack(json) is { Length: <= MaxBytes } packed)
-                return packed;
+            if (Pack(json) is { Length: <= MaxBytes } withJournal)
+                return withJournal;
         }
-        json.Remove("undo");
-        return Pack(json);
+        return packed;
     }
 
     /// <returns>Null if the data has none, or is damaged.</returns>

@@ -19,7 +19,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
     public async Task<ClusterFacts> ReadAsync(Deployment deployment, CancellationToken cancellation)
     {
         var version = await _api.VersionAsync(cancellation);
-        var skepd = version.Components?.Find(component => component.Name == "Skep")?.Details;
+        var skepd = version.Skepd();
         var volumes = deployment.Services.SelectMany(service => service.Data).ToHashSet();
         bool Matters(Types.Service service) =>
             deployment.Owns(service.Spec) || service.Spec.TaskTemplate.LocalVolumes().Any(volumes.Contains);
@@ -52,12 +52,15 @@ internal sealed class ClusterReader(DeployContext context, string project)
             VolumeRecords = records,
             // Last, so that a deployment which has begun meanwhile shows.
             Releases = await new ReleaseStore(_api).ReadAsync(project, cancellation),
-            HasSkepManagers = skepd is not null && skepd.GetValueOrDefault("SwarmManager") != "engine",
+            HasSkepManagers = skepd is not null && !skepd.IsManagedByEngine(),
             ApiVersion = ApiVersion.TryParse(version.ApiVersion, out var api) ? api : ApiVersionRange.OfSwarm.Max,
             Permit = await _api.PermitAsync(cancellation),
-            Namespace = skepd?.GetValueOrDefault("Namespace") ?? "",
+            Namespace = skepd?.Details?.GetValueOrDefault("Namespace") ?? "",
         };
     }
+
+    public async Task<ClusterFacts> ReadWithAllNodesAsync(Deployment deployment, CancellationToken cancellation) =>
+        await WithAllNodesAsync(await ReadAsync(deployment, cancellation), cancellation);
 
     public async Task<ClusterFacts> WithAllNodesAsync(ClusterFacts cluster, CancellationToken cancellation)
     {

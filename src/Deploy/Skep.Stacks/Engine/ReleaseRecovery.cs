@@ -44,7 +44,7 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
     {
         var specs = journal.Changes.SelectMany(change => new[] { change.Former, change.Wanted }).OfType<Types.ServiceSpec>();
         await leases.LockVolumesAsync(specs.SelectMany(spec => spec.TaskTemplate.LocalVolumes()), TimeSpan.Zero, cancellation);
-        var cluster = await ReadAsync(release, cancellation);
+        var cluster = await _reader.ReadWithAllNodesAsync(release.Content!, cancellation);
         var undo = AbandonedUndo.Of(release, journal, cluster);
         if (undo.Plan is not { } plan)
             return Decline(release, undo.Doubt, undo.Subject);
@@ -54,7 +54,7 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
 
         var writer = new ProjectWriter(context, project, leases, new Registries(context));
         await new Rollout(context, plan, cluster, writer, leases, DeployOptions.DefaultTimeout).UndoAsync(waits: true);
-        var after = await ReadAsync(release, cancellation);
+        var after = await _reader.ReadWithAllNodesAsync(release.Content!, cancellation);
         bool IsRestored(string name) => (plan.Services.FirstOrDefault(step => step.Name == name), after.FindService(name)) switch
         {
             ({ IsSkipped: true }, _) or (null, null) => true,
@@ -76,7 +76,4 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         return (release with { IsMixed = undo.Left.Count > 0, Left = undo.Left, Removed = [] },
             new(true, undo.Left.Count == 0 ? done : $"{done}. It left {left}, which somebody has changed since"));
     }
-
-    private async Task<ClusterFacts> ReadAsync(Release release, CancellationToken cancellation) =>
-        await _reader.WithAllNodesAsync(await _reader.ReadAsync(release.Content!, cancellation), cancellation);
 }

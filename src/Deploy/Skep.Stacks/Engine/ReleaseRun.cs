@@ -112,17 +112,17 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Notes = PlanNotes.ToRemember(plan),
             Content = plan.Record,
         };
+        var journal = ReleaseJournal.Of(plan, before, release.Time.ToUnixTimeSeconds(), options.IsTakeover);
         // Whatever the clocks say, no service may seem to have been written by this release already.
-        for (_writer.Began = release.Time.ToUnixTimeSeconds(); before.Services.Any(Journal().HasWritten);)
-            _writer.Began++;
-        var data = ReleaseContent.Write(plan.Record, Journal());
+        while (before.Services.Any(journal.HasWritten))
+            journal = journal with { Began = journal.Began + 1 };
+        _writer.Began = journal.Began;
+        var data = ReleaseContent.Write(plan.Record, journal);
         await leases.NoteReleaseAsync(LeaseLabels.DigestOf(data), cancellation);
         await CreateAsync(release, data, cancellation);
         _writer.Removing = NoteRemovalAsync;
         return release;
     }
-
-    private ReleaseJournal Journal() => ReleaseJournal.Of(plan, before, _writer.Began, options.IsTakeover);
 
     private Task NoteRemovalAsync(string service) =>
         before.FindService(service) is not null && _releases.Latest is { } release && !release.Removed.Contains(service)
@@ -226,8 +226,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             await new NodeDrain(context.Api, guard, context.Clock, context.Progress.Waiting).DrainAsync(id, isSpare: true, CancellationToken.None);
     }
 
-    private async Task<ClusterFacts> ReadAsync(Deployment deployment) =>
-        await _reader.WithAllNodesAsync(await _reader.ReadAsync(deployment, CancellationToken.None), CancellationToken.None);
+    private Task<ClusterFacts> ReadAsync(Deployment deployment) => _reader.ReadWithAllNodesAsync(deployment, CancellationToken.None);
 
     private async Task PruneAsync()
     {

@@ -138,11 +138,7 @@ internal sealed class ServiceWait(
     public async Task UntilUnchangedRunAsync(CancellationToken cancellation)
     {
         var unwatched = plan.Services.SelectMany(step => LostTasks.Unwatched(step, cluster), (step, task) => (step, task)).ToList();
-        await new TaskWait(context, timeout).NextAsync(async () =>
-        {
-            await _nodes.RefreshAsync(unwatched.Select(one => one.task), cancellation);
-            return true;
-        }, cancellation);
+        await _nodes.RefreshAsync(unwatched.Select(one => one.task), cancellation);
         var lost = (from one in unwatched
                     let node = _nodes.Cluster.FindNode(one.task.NodeID)
                     where node?.Status.State == NodeState.Down

@@ -48,7 +48,7 @@ internal sealed class SkepProgram(string? socket, Func<string, bool> hasAccess) 
         // Compose files read variables, and skepd's settings are none of their business.
         foreach (var name in start.Environment.Keys.Where(name => name.Split('_')[0] is "SKEPD" or "DOCKER" or "COMPOSE" or "LISTEN" or "NOTIFY").ToList())
             start.Environment.Remove(name);
-        start.Environment.Remove("SKEP_MANAGERS");
+        start.Environment.Remove(DockerEndpoint.ManagersVariable);
         start.Environment["DOCKER_HOST"] = socket
             ?? throw new ErrandException(
                 "the leader serves no unix socket, which skep needs. Start skepd with -H unix://PATH");

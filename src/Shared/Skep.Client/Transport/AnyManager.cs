@@ -73,7 +73,7 @@ internal sealed class AnyManager(IReadOnlyList<ManagerHandler> managers, Action<
         try
         {
             var waiting = wait(abandon.Token);
-            while (!await EndsWithinAsync(waiting, PingInterval))
+            while (!await waiting.EndsWithinAsync(PingInterval, time))
             {
                 var isLost = isUpload ? IsSilentAsync(manager) : IsReplacedAsync(manager);
                 if (await Task.WhenAny(waiting, isLost) == isLost && await isLost)
@@ -111,15 +111,6 @@ internal sealed class AnyManager(IReadOnlyList<ManagerHandler> managers, Action<
         return (await PingAsync(manager, end.Token)).Failure is not null;
     }
 
-    private async Task<bool> EndsWithinAsync(Task task, TimeSpan timeout)
-    {
-        if (task.IsCompleted)
-            return true;
-        var due = new TaskCompletionSource();
-        using var timer = time.CreateTimer(_ => due.TrySetResult(), null, timeout, Timeout.InfiniteTimeSpan);
-        return await Task.WhenAny(task, due.Task) == task;
-    }
-
     /// <param name="headStart">How long only the current manager is asked.</param>
     /// <returns>The place of a manager that answers.</returns>
     /// <exception cref="HttpRequestException">None does. The reason is that of the current one.</exception>
@@ -129,7 +120,7 @@ internal sealed class AnyManager(IReadOnlyList<ManagerHandler> managers, Action<
         var former = _current;
         var first = PingAsync(former, end.Token);
         var pings = new Dictionary<Task<Ping>, int> { [first] = former };
-        if (!await EndsWithinAsync(first, headStart) || !(await first).IsGood)
+        if (!await first.EndsWithinAsync(headStart, time) || !(await first).IsGood)
         {
             foreach (var manager in Enumerable.Range(0, managers.Count).Where(other => other != former))
                 pings[PingAsync(manager, end.Token)] = manager;
@@ -141,7 +132,7 @@ internal sealed class AnyManager(IReadOnlyList<ManagerHandler> managers, Action<
             {
                 // The silent one may have been the leader, and those that answer will soon have elected another.
                 var next = Task.WhenAny(pings.Keys);
-                if (withoutLeader is not null && !await EndsWithinAsync(next, Patience))
+                if (withoutLeader is not null && !await next.EndsWithinAsync(Patience, time))
                     break;
                 var ping = await next;
                 pings.Remove(ping, out var manager);

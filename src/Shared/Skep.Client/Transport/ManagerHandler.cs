@@ -81,8 +81,8 @@ internal sealed class ManagerHandler(Uri address, HttpMessageHandler connections
             return false;
         using var question = new HttpRequestMessage(HttpMethod.Get, new Uri(address, "/version"));
         using var version = await base.SendAsync(question, cancellation);
-        return ApiConnection.Parse<Types.SystemVersion>(await version.Content.ReadAsStringAsync(cancellation))?.Components?
-            .Find(component => component.Name == "Skep")?.Details?.GetValueOrDefault("SwarmManager") == "engine";
+        return ApiConnection.Parse<Types.SystemVersion>(await version.Content.ReadAsStringAsync(cancellation))
+            ?.Skepd()?.IsManagedByEngine() == true;
     }
 
     private void Learn(string? route, HttpResponseMessage answer)

@@ -17,7 +17,7 @@ internal static class GitOpsConditions
     private static Problem[] Drift(Problem repository, HealthFacts facts)
     {
         var project = repository.Subject.Name;
-        if (facts.Releases.IsLocked(project) || facts.Releases.Of(project).FirstOrDefault() is { IsMixed: true } or { Outcome: "deploying" }
+        if (facts.Releases.IsLocked(project) || facts.Releases.Of(project).FirstOrDefault() is { Labels.IsUnfinished: true }
             || facts.Releases.Current(project) is not { } release)
             return [];
         var changed = (

@@ -85,7 +85,7 @@ internal sealed class ReleaseConditions(HealthFacts facts)
         var restore = current is null
             ? Remedy.None
             : Remedy.Of($"{Run.RollBackProject(project, current.Number).In(suffix)} restores release {current.Number}");
-        if (latest.Outcome == "deploying" || latest.IsMixed)
+        if (latest.Labels.IsUnfinished)
         {
             yield return UnfinishedRelease.Of(application, latest, restore, hasServices: services.Count > 0,
                 awaitsLeader: !facts.IsPaused && facts.Releases.AwaitsLeader(application));

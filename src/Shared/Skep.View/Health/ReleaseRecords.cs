@@ -13,10 +13,6 @@ public sealed record ReleaseRow(int Number, string Outcome, string Action, int R
     [JsonIgnore]
     public DateTimeOffset EndedAt { get; init; }
 
-    /// <summary>Whether it did not succeed, and some of its changes may not be undone.</summary>
-    [JsonIgnore]
-    public bool IsMixed { get; init; }
-
     /// <summary>What it deployed. Empty in a row that the API has sent.</summary>
     [JsonIgnore]
     public ReleaseLabels Labels { get => field ?? new(new Dictionary<string, string>()); init; }
@@ -82,7 +78,6 @@ internal sealed class ReleaseRecords
         return new(labels.Number, labels.Outcome, labels.Action, labels.Restored, labels.User, time, labels.Commit)
         {
             EndedAt = config.UpdatedAt,
-            IsMixed = labels.IsMixed,
             Labels = labels,
         };
     }
