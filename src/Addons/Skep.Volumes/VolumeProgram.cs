@@ -12,6 +12,9 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Where its containers have the volumes.</summary>
     public const string Folder = "/volumes";
 
+    /// <summary>Where the helper that checks host folders has the host's file system.</summary>
+    internal const string Host = "/host";
+
     /// <summary>Where they have temporary copies of them.</summary>
     public const string Copies = "/copies";
 

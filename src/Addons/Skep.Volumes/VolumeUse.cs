@@ -20,14 +20,14 @@ public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList
     }
 
     /// <summary>
-    /// The volumes of a service that have a name. Those of skep's own helpers and of skep run are somebody else's.
+    /// The named volumes and saved folders of a service. Those of skep's own helpers and of skep run are somebody else's.
     /// </summary>
     public static IEnumerable<Types.Mount> Volumes(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
         return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack || service.Spec.IsOneOff()
             ? []
-            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(VolumeLabels.IsNamed);
+            : SavedFolder.WithVolumes(service.Spec);
     }
 
     /// <summary>The volumes whose services ask for scheduled backups.</summary>
@@ -65,7 +65,8 @@ public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList
         : source == volume;
 
     /// <summary>Stands for a volume that no service mounts.</summary>
-    internal static Types.Mount Plain(string volume) => new() { Type = "volume", Source = volume };
+    internal static Types.Mount Plain(string volume) =>
+        SavedFolder.Parse(volume)?.MountAt(target: "") ?? new() { Type = "volume", Source = volume };
 
     /// <summary>
     /// Where its tasks are; while it has none, the recorded node, the one to which it is pinned, or that on which it

@@ -56,6 +56,7 @@ internal static class ServiceTranslation
         OwnNames.Add(context, container, spec.TaskTemplate.Networks, isExposed: ports.Count > 0 || RouteLabels.IsRouted(labels));
         if (mounts.SharedPaths is [_, ..] paths)
             labels[Docker.MountStorage.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
+        FolderBackups.AddLabel(project, container, labels);
         var holdsHost = grant is not null || ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 });
         if (!isJob)
             AddUpdateOrder(context, spec, mounts, holdsHost);

@@ -66,6 +66,9 @@ public sealed record WantedFile(string Name, byte[] Content, IReadOnlyDictionary
 /// <param name="Data">The volumes that live on one node. Services with a volume in common belong on the same one.</param>
 public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictionary<string, Readiness> After, IReadOnlyList<string> Data)
 {
+    /// <summary><see cref="Data"/>, and the volume names of its saved host folders. Releases store only the paths.</summary>
+    public IEnumerable<string> DataNames => Data.Concat(SavedFolder.AllOf(Spec).Select(folder => folder.Volume));
+
     /// <summary>Whether GitOps resolves its image tag at every commit (pull_policy: always).</summary>
     public bool AlwaysPulls { get; init; }
 

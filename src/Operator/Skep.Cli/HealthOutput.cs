@@ -37,6 +37,12 @@ internal static class HealthOutput
         ["CONDITION", "OF", "STATE", "AGE", "EVIDENCE"],
         conditions.Select(condition => (string[])[condition.Kind, condition.Subject, condition.State, Age(now - condition.At), condition.Evidence]));
 
+    public static void WriteNotes(IEnumerable<string> notes)
+    {
+        foreach (var note in notes)
+            Console.WriteLine($"note: {note}");
+    }
+
     public static string Age(TimeSpan? age) => age is { } known ? ServiceProblems.Ago(known) : "";
 
     /// <summary>Adds the fields that the verdicts of the cluster and of a project have in common.</summary>
@@ -61,6 +67,7 @@ internal static class HealthOutput
     {
         AddTo(json, overview.Health, overview.Problems);
         json["unknown"] = ToJson(overview.Unknown);
+        json["notes"] = Json.Array(overview.Notes);
         json["applications"] = new JsonArray([.. (overview.Applications?.Rows ?? []).Select(application => new JsonObject
         {
             ["name"] = application.Name,

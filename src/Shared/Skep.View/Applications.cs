@@ -32,7 +32,11 @@ public sealed record ApplicationDetails(
     IReadOnlyList<ReleaseRow> Releases,
     IReadOnlyList<RouteRow> Routes,
     IReadOnlyList<VolumeRow> Volumes,
-    IReadOnlyList<ScheduleRow> Schedules);
+    IReadOnlyList<ScheduleRow> Schedules)
+{
+    /// <inheritdoc cref="Overview.Notes"/>
+    public IReadOnlyList<string> Notes { get => field ?? []; init; }
+}
 
 /// <param name="Requests">Those of its service in the last five minutes; null if the proxy does not report.</param>
 public sealed record RouteRow(AddressRow Route, RequestCounts? Requests);
@@ -78,7 +82,10 @@ internal sealed class Applications
         [.. _facts.Releases.Of(name)],
         [.. _routes[name]],
         [.. _volumes[name]],
-        [.. _facts.Schedules.Where(schedule => _facts.ServicesById[schedule.ServiceId].Application == name)]);
+        [.. _facts.Schedules.Where(schedule => _facts.ServicesById[schedule.ServiceId].Application == name)])
+    {
+        Notes = [.. _facts.Data.Notes.Where(note => _facts.ServicesById[note.ServiceId].Application == name).Select(note => note.Text)],
+    };
 
     private static IEnumerable<RouteRow> RoutesOf(HealthFacts facts, ProxyConditions proxy)
     {

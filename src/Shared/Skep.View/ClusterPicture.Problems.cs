@@ -199,6 +199,7 @@ public abstract partial class ClusterPicture
             Name = ClusterName.Of(Labels),
             Resting = $"{ClusterProblems.Resting(nodes)} {PauseText}".Trim(),
             Unknown = [.. unknown.DistinctBy(condition => condition.Evidence).Take(MaxProblems)],
+            Notes = [.. Data.Notes.Take(MaxProblems).Select(note => note.Text)],
             Applications = ApplicationsOf(new(Take: MaxProblems)),
             Tokens = [.. Tokens.Take(MaxTokens)],
             IsOutdated = !HasLeader,

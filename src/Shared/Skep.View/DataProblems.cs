@@ -17,6 +17,9 @@ public sealed record DataService(string Id, string Name, IReadOnlyDictionary<str
     /// <summary>Those of its <see cref="Volumes"/> that every node reaches.</summary>
     public IEnumerable<string> Shared { get; init; } = [];
 
+    /// <summary>The sources of its writable bind mounts.</summary>
+    public IEnumerable<string> WrittenFolders { get; init; } = [];
+
     /// <summary>Of its present and former tasks.</summary>
     public IEnumerable<UnprotectedUse> Unprotected { get; init; } = [];
 }
@@ -49,6 +52,16 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
 
     internal IReadOnlyList<Problem> LeftBehind { get; } =
         [.. services.Select(LeftBehindData.Of).OfType<Problem>().OrderBy(problem => problem.Subject.Name, StringComparer.Ordinal)];
+
+    /// <summary>By service ID: the host folders that its x-backup leaves out. They are no problem.</summary>
+    internal IReadOnlyList<(string ServiceId, string Text)> Notes { get; } =
+    [
+        .. from service in services
+           let note = UnsavedFolders.NoteOn(service.Name, service.Labels, service.WrittenFolders)
+           where note is not null
+           orderby service.Name
+           select (service.Id, note),
+    ];
 
     /// <summary>All about the backups of one service, and the data that it has left behind.</summary>
     public IEnumerable<Problem> Of(string serviceId) => LeftBehind.Where(problem => problem.Subject.Id == serviceId).Concat(

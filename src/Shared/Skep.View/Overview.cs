@@ -33,6 +33,9 @@ public sealed record Overview(
     /// <summary>The first conditions that lack evidence, one for each reason.</summary>
     public IReadOnlyList<Condition> Unknown { get => field ?? []; init; }
 
+    /// <summary>What a user should know, although it may be meant. Notes change no health status, and raise no alert.</summary>
+    public IReadOnlyList<string> Notes { get => field ?? []; init; }
+
     /// <summary>The first ones, the worst first. Null from a manager of 0.2.0.</summary>
     public RowPage<ApplicationRow>? Applications { get; init; }
 

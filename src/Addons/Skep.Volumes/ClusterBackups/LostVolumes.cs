@@ -43,7 +43,8 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
             catch (NodeRefusalException e) when (place.Names.FirstOrDefault(volume => MayHaveSurvived(volume, place)) is { } volume)
             {
                 var node = place.To.Description.Hostname;
-                faults.Add($"{place.ServiceNames}: {e.Reason}. If {volume} is shared storage: skep volume use {volume} {node}. "
+                var survived = SavedFolder.Parse(volume) is { } folder ? $"{folder.Path} has the right data" : $"{volume} is shared storage";
+                faults.Add($"{NodeRecovery.WhoWaits(place)}: {e.Reason}. If {survived}: skep volume use {volume} {node}. "
                     + $"Otherwise: skep volume restore {volume} --to {node} --replace");
             }
             catch (CommandException e)
@@ -55,8 +56,12 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
         }
     }
 
-    /// <summary>An external volume, or a folder in a volume's options, may be shared storage that nobody has declared.</summary>
-    private static bool MayHaveSurvived(string volume, MovePlan place) => place.Users.Any(service => VolumeUse.Volumes(service)
+    /// <summary>
+    /// An external volume, or a folder in a volume's options, may be shared storage that nobody has declared. A host
+    /// folder may be on a disk that the new host has got, or hold something else there.
+    /// </summary>
+    private static bool MayHaveSurvived(string volume, MovePlan place) => SavedFolder.Parse(volume) is not null
+        || place.Users.Any(service => VolumeUse.Volumes(service)
         .Where(mount => mount.Source == volume)
         .Any(mount => MountStorage.HasDriver(mount) || (service.Spec.Stack() is not null && mount.VolumeOptions?.Labels is null)));
 

@@ -56,7 +56,7 @@ public static class StateArchive
         var backups = await Saving.BackupRecord.ListAsync(api, cancellation);
         var records = await Moving.MoveRecords.ReadAsync(api, cancellation);
         var shared = services.SelectMany(spec => spec.Mounts().Where(mount => MountStorage.Of(mount, spec.Labels) == StorageKind.Shared));
-        var local = services.SelectMany(spec => spec.TaskTemplate.WrittenSources())
+        var local = services.SelectMany(spec => spec.WrittenData())
             .Concat(records.Keys.Where(volume => !volume.StartsWith("skep-", StringComparison.Ordinal)))
             .Except(shared.Select(mount => mount.Source)).ToList();
         return new(

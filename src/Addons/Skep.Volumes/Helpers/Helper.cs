@@ -14,8 +14,19 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
     public static async Task<Helper> StartAsync(VolumeContext context, HelperSpec spec, CancellationToken cancellation)
     {
         context.Show($"starting a helper container on {spec.Node.Description.Hostname}");
-        return new(context, spec.Node, await NodeWatch.DuringAsync(
+        var folders = await FolderCheck.RunAsync(context, spec, cancellation);
+        var helper = new Helper(context, spec.Node, await NodeWatch.DuringAsync(
             context, [spec.Node], stop => context.Helpers.StartAsync(spec, stop), cancellation));
+        try
+        {
+            await folders.ConfirmAsync(helper, cancellation);
+            return helper;
+        }
+        catch
+        {
+            await helper.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Looks at volumes that a node has. A missing one would be created.</summary>

@@ -72,6 +72,7 @@ internal sealed record UploadReport(Snapshot Snapshot, long Added);
 [JsonSerializable(typeof(HelperRequest))]
 [JsonSerializable(typeof(Done))]
 [JsonSerializable(typeof(DiskReport))]
+[JsonSerializable(typeof(FolderReport))]
 [JsonSerializable(typeof(PassResult))]
 [JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(KeptCopy[]))]

@@ -12,6 +12,8 @@ namespace Skep.Volumes.Helpers;
 /// </summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "request")]
 [JsonDerivedType(typeof(Inspect), nameof(Inspect))]
+[JsonDerivedType(typeof(LookAtFolder), nameof(LookAtFolder))]
+[JsonDerivedType(typeof(Identify), nameof(Identify))]
 [JsonDerivedType(typeof(Send), nameof(Send))]
 [JsonDerivedType(typeof(Seed), nameof(Seed))]
 [JsonDerivedType(typeof(Receive), nameof(Receive))]
@@ -42,6 +44,13 @@ namespace Skep.Volumes.Helpers;
 internal abstract record HelperRequest
 {
     public sealed record Inspect : HelperRequest<DiskReport>;
+
+    /// <summary>Walks a path of the host, name by name.</summary>
+    /// <param name="Creates">Whether missing folders on the way are created.</param>
+    public sealed record LookAtFolder(string Path, bool Creates) : HelperRequest<FolderReport>;
+
+    /// <returns>What <see cref="FolderReport.Id"/> says of the volume's directory.</returns>
+    public sealed record Identify(string Volume) : HelperRequest<string>;
 
     /// <summary>Connects to another helper, and from then on sends it what its <see cref="Receive"/> asks for.</summary>
     public sealed record Send(HelperAddress To) : HelperRequest<Done>;

@@ -152,6 +152,9 @@ internal sealed class HelperServices(
         VolumeOptions = new() { NoCopy = true, DriverConfig = new() { Name = "local", Options = new() { ["size"] = "0" } } },
     };
 
+    private static Types.Mount OnEngine(Types.Mount mount) =>
+        HelperSpec.FolderOf(mount) is { } folder ? new() { Type = "bind", Source = folder.Path, Target = mount.Target } : mount;
+
     private static Types.ServiceSpec SpecOf(VolumeProgram program, HelperSpec helper)
     {
         static Types.Mount Volume(string name, string target) =>
@@ -160,7 +163,7 @@ internal sealed class HelperServices(
             .Select(place => Path.GetDirectoryName(place)!).Distinct();
         List<Types.Mount> mounts =
         [
-            .. helper.Volumes,
+            .. helper.Volumes.Select(OnEngine),
             new() { Type = "tmpfs", Target = VolumeProgram.Home },
             // A volume without a name goes with its container.
             new() { Type = "volume", Target = VolumeProgram.Copies },
@@ -176,6 +179,8 @@ internal sealed class HelperServices(
             mounts.Add(Volume(VolumeProgram.CacheVolume, VolumeProgram.Cache));
         if (helper.HasEngine)
             mounts.Add(program.SocketMount);
+        if (helper.HasHost)
+            mounts.Add(new() { Type = "bind", Source = "/", Target = VolumeProgram.Host, ReadOnly = !helper.CreatesFolders });
 
         var oneTask = new Types.ServiceMode { Replicated = new() { Replicas = 1 } };
         var spec = program.Once(["volume", "keep"], mounts, oneTask, [NodeConstraint.Pin(helper.Node.ID)]);

@@ -45,14 +45,23 @@ internal sealed record HelperSpec(Types.Node Node)
 
     public bool HasEngine { get; init; }
 
+    /// <summary>Whether it gets the host's file system, for <see cref="FolderCheck"/>.</summary>
+    public bool HasHost { get; init; }
+
+    /// <summary>Whether missing host folders are created. Otherwise they are refused.</summary>
+    public bool CreatesFolders { get; init; }
+
     public IReadOnlyList<BackupLocation> Repositories { get; init; } = [];
 
     public IReadOnlyList<Types.SecretReference> Secrets { get; init; } = [];
 
+    /// <returns>Null unless the mount stands for a host folder.</returns>
+    public static SavedFolder? FolderOf(Types.Mount mount) => mount.Type == SavedFolder.MountType ? SavedFolder.Parse(mount.Source) : null;
+
     /// <summary>Gives a helper a volume as it would be created for the service that uses it.</summary>
     public static Types.Mount MountOf(Types.Mount volume) => new()
     {
-        Type = "volume",
+        Type = FolderOf(volume) is null ? "volume" : SavedFolder.MountType,
         Source = volume.Source,
         Target = $"{VolumeProgram.Folder}/{volume.Source}",
         VolumeOptions = new()

@@ -36,6 +36,8 @@ public sealed partial record ImportPlan(
     public static ImportPlan Of(string volume, string? node, bool replaces, ClusterFacts cluster)
     {
         ArgumentNullException.ThrowIfNull(cluster);
+        if (SavedFolder.Parse(volume) is { } folder)
+            throw new CommandException($"{volume} is the host folder {folder.Path}. Stop its services, and copy the files there yourself");
         var users = cluster.UsersOf(volume).ToList();
         var mount = users.SelectMany(user => user.Spec.Mounts()).FirstOrDefault(mount => mount.Source == volume)
             ?? new() { Type = "volume", Source = volume };

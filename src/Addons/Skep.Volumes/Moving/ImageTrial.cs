@@ -1,3 +1,4 @@
+using Skep.Planning.Specs;
 using Skep.Stacks;
 using Skep.View;
 using Skep.Volumes.Helpers;
@@ -53,7 +54,7 @@ internal sealed class ImageTrial(VolumeContext context)
             TaskTemplate = new()
             {
                 // A folder is no program.
-                ContainerSpec = new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = task.ContainerSpec.Mounts?.FindAll(mount => mount.Type == "bind") },
+                ContainerSpec = new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = [.. service.Service.Spec.UnsavedBinds()] },
                 Resources = task.Resources,
                 Placement = new() { Constraints = [.. service.After], Platforms = task.Placement?.Platforms },
             },

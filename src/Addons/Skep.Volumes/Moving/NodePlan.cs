@@ -81,7 +81,8 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
         var map = new VolumeMap(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>());
-        var uses = UsesIn(map, withRecords: isSaved);
+        // Host folders do not move. The guard of the drain names them.
+        var uses = UsesIn(map, withRecords: isSaved).FindAll(use => isSaved || SavedFolder.Parse(use.Volume) is null);
         var pins = WaitingServices.Pinned(isSaved ? services : []).Select(pin => pin.Node).ToList();
         var removed = uses.Select(use => use.Node).Concat(pins.Except(nodes.Select(node => node.Description.Hostname)))
             .Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();

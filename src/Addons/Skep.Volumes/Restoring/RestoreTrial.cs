@@ -76,6 +76,8 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         container.Mounts = [.. container.Mounts!.Where(mount => mount.Type != "bind" || !mount.Source.EndsWith(".sock", StringComparison.Ordinal))];
         foreach (var mount in container.Mounts)
         {
+            if (SavedFolder.Of(service.Spec, mount) is { } folder)
+                (mount.Type, mount.Source, mount.BindOptions) = ("volume", folder.Volume, null);
             if (VolumeLabels.IsUnprotected(mount))
                 (mount.Source, mount.VolumeOptions) = ("", null);
             else if (VolumeLabels.IsNamed(mount))

@@ -80,11 +80,13 @@ internal static class NodeEngine
     public static async Task<string[]> WritersOfAsync(string volume)
     {
         using var engine = Connect();
+        var folder = SavedFolder.Parse(volume);
+        bool Reaches(Types.MountPoint mount) => folder?.Overlaps(mount.Source) ?? mount.Name == volume;
         return
         [
-            .. from container in await engine.Containers.ListRunningAsync(CancellationToken.None, Filter.Volume(volume))
+            .. from container in await engine.Containers.ListRunningAsync(CancellationToken.None, folder is null ? [Filter.Volume(volume)] : [])
                where container.Labels?.ContainsKey(TaskLabel) != true
-               where container.Mounts?.Exists(mount => mount.Name == volume && mount.RW) == true
+               where container.Mounts?.Exists(mount => mount.RW && Reaches(mount)) == true
                select container.Names?[0].TrimStart('/') ?? container.Id,
         ];
     }

@@ -60,6 +60,10 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return new Done();
             case Inspect:
                 return InspectDisk();
+            case LookAtFolder look:
+                return new HostRoot(VolumeProgram.Host).Look(look.Path, look.Creates);
+            case Identify identify:
+                return HostRoot.IdOf(Disk.Look(DirectoryOf(identify.Volume).Path)!.Value);
             case Receive receive:
                 return (_receiver ??= AcceptSource(receive.IsInPlace)).Pass(receive.IsLast, _progress);
             case Keep keep:

@@ -74,7 +74,8 @@ public sealed class NodeAssessment
                 // Stock managers keep the tasks of removed jobs, such as those that create folders for a deployment.
                 if (service is null && kind != DataKind.Volume)
                     continue;
-                var hasMoved = kind == DataKind.Volume && service?.Spec.IsPerNode() != true && IsRecordedElsewhere(name, node);
+                var hasMoved = VolumeOf(kind, name, service) is { } volume && service?.Spec.IsPerNode() != true
+                    && IsRecordedElsewhere(volume, node);
                 // A lost node never reports the end of the task that skep node recover has replaced.
                 var isOver = task.HasEnded() || (!task.IsWanted() && !_readyNodes.Contains(node.ID));
                 if (_current.Contains(task) && !(hasMoved && isOver))
@@ -112,7 +113,13 @@ public sealed class NodeAssessment
     {
         // A new machine may have the name of a destroyed one.
         var volumes = Facts.Records.Values.Where(record => Names(record, node)).Select(record => record.Volume);
-        foreach (var volume in volumes.Where(volume => Has(disk, DataKind.Volume, volume) != false))
+        foreach (var folder in volumes.Select(SavedFolder.Parse).OfType<SavedFolder>())
+        {
+            var user = Facts.Services.FirstOrDefault(service => service.Spec.FolderVolumes().Contains(folder.Volume));
+            if (Has(disk, DataKind.BindMount, folder.Path) != false)
+                yield return DataOf(DataKind.BindMount, folder.Path, user, node, DataEvidence.Current);
+        }
+        foreach (var volume in volumes.Where(volume => SavedFolder.Parse(volume) is null && Has(disk, DataKind.Volume, volume) != false))
         {
             var users = Facts.Services.Where(service => service.Spec.TaskTemplate.LocalVolumes().Contains(volume)).ToList();
             foreach (var service in users.Where(service => DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()))
@@ -154,8 +161,13 @@ public sealed class NodeAssessment
                 && !service.Spec.IsPerNode() && !VolumeLabels.IsSkeps(service.Spec.Labels),
             IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal()
                 && Facts.Nodes.Any(other => other.ID != node.ID && service.Spec.Fits(other)),
-            LastBackup = kind == DataKind.Volume && Facts.Backups.TryGetValue(name, out var time) ? time : null,
+            LastBackup = VolumeOf(kind, name, service) is { } volume && Facts.Backups.TryGetValue(volume, out var time) ? time : null,
         };
+
+    /// <returns>The name of its record and its backups; null if it can have none.</returns>
+    private static string? VolumeOf(DataKind kind, string name, Service? service) => kind == DataKind.Volume ? name
+        : kind == DataKind.BindMount && service is not null ? SavedFolder.Of(service.Spec.Name, service.Spec.Labels, name)?.Volume
+        : null;
 
     /// <summary>A host that has rejoined has another node ID than the record.</summary>
     private bool Names(VolumeRecord record, Node node) =>

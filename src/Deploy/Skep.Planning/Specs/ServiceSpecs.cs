@@ -70,6 +70,25 @@ public static class ServiceSpecs
     /// <summary>The names of the volumes and the paths of the host folders that it mounts.</summary>
     public static IEnumerable<string> Sources(this TaskSpec spec) => DataMounts(spec).Select(mount => mount.Source);
 
+    /// <summary>Whether it mounts a volume, or the path of a saved folder.</summary>
+    public static bool Uses(this TaskSpec spec, string volume) => spec.Sources().Any(source => Means(source, volume));
+
+    public static bool Writes(this TaskSpec spec, string volume) => spec.WrittenSources().Any(source => Means(source, volume));
+
+    /// <summary>The volume names of its saved host folders.</summary>
+    public static IEnumerable<string> FolderVolumes(this ServiceSpec spec) => SavedFolder.AllOf(spec).Select(folder => folder.Volume);
+
+    /// <summary>All that can have a record: its local volumes and its saved folders.</summary>
+    public static IEnumerable<string> RecordedVolumes(this ServiceSpec spec) => spec.TaskTemplate.LocalVolumes().Concat(spec.FolderVolumes());
+
+    /// <summary>What it can write to: volumes and saved folders by their names, and other host folders by their paths.</summary>
+    public static IEnumerable<string> WrittenData(this ServiceSpec spec) => spec.TaskTemplate.WrittenSources()
+        .Select(source => source.StartsWith('/') ? SavedFolder.Of(spec.Name, spec.Labels, source)?.Volume ?? source : source);
+
+    /// <summary>The bind mounts that no restore provides.</summary>
+    public static IEnumerable<Mount> UnsavedBinds(this ServiceSpec spec) =>
+        spec.Mounts().Where(mount => mount.Type == "bind" && SavedFolder.Of(spec, mount) is null);
+
     /// <summary>The host folders that must be created if they are missing, as docker compose does.</summary>
     public static IEnumerable<string> FoldersToCreate(this ServiceSpec spec) =>
         spec.Mounts().Where(mount => mount is { Type: "bind", BindOptions.CreateMountpoint: true }).Select(mount => mount.Source);
@@ -120,6 +139,9 @@ public static class ServiceSpecs
     /// <summary>Whether the managers are rolling its last update back, or have done so.</summary>
     public static bool IsRolledBack(this Service service) =>
         service?.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
+
+    private static bool Means(string source, string volume) =>
+        source == volume || (source.StartsWith('/') && SavedFolder.Clean(source) == SavedFolder.Parse(volume)?.Path);
 
     private static IEnumerable<Mount> DataMounts(TaskSpec spec) =>
         (spec?.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume" or "bind", Source.Length: > 0 });

@@ -12,7 +12,8 @@ public static class FirstStarts
     {
         var users = string.Join(' ', cluster.UsersOf(volume).Select(service => service.Spec.Name));
         // Only admins can delete a single volume, and a project that has run may have other data.
-        var afresh = !cluster.Permit.IsConfined && cluster.Namespace.Length == 0
+        var afresh = SavedFolder.Parse(volume) is { } folder ? $"To start afresh, empty {folder.Path}, and run: skep volume forget {volume}"
+            : !cluster.Permit.IsConfined && cluster.Namespace.Length == 0
             ? $"To delete its data and start afresh: {(users.Length > 0 ? $"docker service rm {users}; " : "")}skep volume rm {volume}"
             : cluster.Releases.Current is null && cluster.Services.Count == 0
                 ? $"To delete the project's data and start afresh: skep down --volumes -p {project}"
@@ -35,7 +36,7 @@ public static class FirstStarts
     internal static IEnumerable<Finding> Refusals(DeployPlan plan, ClusterFacts cluster) =>
         from volume in plan.Volumes
         where volume.NewRecord?.FirstStart == FirstStart.Failed
-        let user = plan.Services.FirstOrDefault(step => step.Wanted.Data.Contains(volume.Name) && step.Spec.Replicas() != 0)
+        let user = plan.Services.FirstOrDefault(step => step.Wanted.DataNames.Contains(volume.Name) && step.Spec.Replicas() != 0)
         where user is not null
         select new Finding(
             $"services.{user.Wanted.Key}.volumes",

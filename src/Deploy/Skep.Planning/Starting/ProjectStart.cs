@@ -37,7 +37,7 @@ public sealed class ProjectStart(IReadOnlyList<ServiceStart> services, ServiceNe
         && writers.TrueForAll(writer => writer.UpSince <= time)
         && writers.Exists(writer => writer.Tasks.Any(task => task.IsRunning() && Writes(task.Spec, volume)));
 
-    private static bool Writes(TaskSpec? spec, string volume) => spec?.WrittenSources().Contains(volume) == true;
+    private static bool Writes(TaskSpec? spec, string volume) => spec?.Writes(volume) == true;
 
     private static bool WasUnready(ServiceStart other, SwarmTask task)
     {

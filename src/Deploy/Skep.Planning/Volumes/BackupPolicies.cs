@@ -9,6 +9,8 @@ internal static class BackupPolicies
     public static void Keep(IReadOnlyList<ServiceSpec> specs, ClusterFacts cluster)
     {
         var present = Present(cluster);
+        foreach (var spec in specs)
+            FolderRules.KeepChoice(spec, present);
         var heirs = present.Where(other => PolicyOf(other).Any()).ToLookup(other => specs
             .Where(spec => VolumesOf(spec).Intersect(VolumesOf(other)).Any())
             .OrderBy(spec => (spec.Name != other.Name, spec.IsJob() || spec.IsGlobal())).FirstOrDefault());
@@ -55,7 +57,7 @@ internal static class BackupPolicies
     private static IEnumerable<string> VolumesOf(ServiceSpec spec) => MountsOf(spec).Select(mount => mount.Source);
 
     private static HashSet<(string Source, string Target)> MountsOf(ServiceSpec spec) =>
-        [.. spec.Mounts().Where(VolumeLabels.IsNamed).Select(mount => (mount.Source, mount.Target))];
+        [.. SavedFolder.WithVolumes(spec).Select(mount => (mount.Source, mount.Target))];
 
     private static IEnumerable<string> PolicyOf(ServiceSpec? spec) => spec?.Labels?.Keys.Where(VolumeLabels.IsPolicy) ?? [];
 

@@ -11,13 +11,13 @@ internal static class OutdatedConstraints
     /// <summary>The service's constraints that its recorded node does not meet, and that are left out.</summary>
     public static IReadOnlyList<string> Of(WantedService service, ClusterFacts cluster, PlanOptions options)
     {
-        var record = service.Spec.TaskTemplate.LocalVolumes().Except(options.AbandonedVolumes)
+        var record = service.Spec.RecordedVolumes().Except(options.AbandonedVolumes)
             .Select(cluster.VolumeRecords.GetValueOrDefault).FirstOrDefault(found => found is not null);
         if (service.Spec.IsPerNode() || cluster.FindNode(record?.NodeId) is not { } home)
             return [];
         var last = cluster.Releases.All.LastOrDefault(release => release is { Outcome: Releases.Release.Succeeded, Restored: 0 })
             ?.FindService(service.Name)?.Spec;
-        var deployed = last?.TaskTemplate.LocalVolumes().Contains(record!.Volume) == true ? last.Constraints() : [];
+        var deployed = last?.RecordedVolumes().Contains(record!.Volume) == true ? last.Constraints() : [];
         return
         [
             .. service.Spec.Constraints()

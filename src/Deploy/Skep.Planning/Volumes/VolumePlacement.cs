@@ -61,8 +61,13 @@ internal sealed class VolumePlacement
     private void Place(List<WantedService> group)
     {
         var place = $"services.{group[0].Key}.volumes";
-        var local = group.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes()).ToHashSet();
-        var locations = group.SelectMany(service => service.Data).Distinct()
+        // From its first backup on, a saved host folder has a record, and is placed like a volume.
+        var folders = group.SelectMany(service => SavedFolder.AllOf(service.Spec))
+            .Where(folder => _cluster.VolumeRecords.ContainsKey(folder.Volume)).ToList();
+        string NameOf(string source) => folders.Find(folder => source[0] == '/' && folder.Path == SavedFolder.Clean(source))?.Volume ?? source;
+        var local = group.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes())
+            .Concat(folders.Select(folder => folder.Volume)).ToHashSet();
+        var locations = group.SelectMany(service => service.Data).Select(NameOf).Distinct()
             .Select(source => VolumeLocation.Of(source, local.Contains(source), _cluster))
             .ToList();
         ToSearch.AddRange(locations.Where(location => location.NeedsSearch).Select(location => location.Source));
@@ -84,7 +89,7 @@ internal sealed class VolumePlacement
         {
             Refuse(place,
                 $"{first.Source} is on {first.Home!.Value.Hostname} and {second.Source} on {second.Home!.Value.Hostname}, but their "
-                + $"services need one node. First run: skep volume move {second.Source} {first.Home.Value.Hostname}");
+                + $"services need one node. First run: {MoveCommand(second.Source, first.Home.Value.Hostname)}");
         }
         if ((anchors.Count > 0 ? anchors[0].Home : Choose(group, locations, place)) is not { } node)
             return;
@@ -138,7 +143,7 @@ internal sealed class VolumePlacement
                 + $"To give up the data on {home.Hostname}";
         Refuse($"services.{misfit.Key}.deploy.placement",
             $"the data of {source} is on {home.Hostname}, which does not meet the constraint {constraint}. "
-            + $"Change the constraint, or move the data first: skep volume move {source} NODE. "
+            + $"Change the constraint, or move the data first: {MoveCommand(source, "NODE")}. "
             + $"{otherwise}: {PlanOptions.AbandonOption} {source}");
         return true;
     }
@@ -182,6 +187,10 @@ internal sealed class VolumePlacement
         _volumeCounts[chosen.ID] = _volumeCounts.GetValueOrDefault(chosen.ID) + locations.Count;
         return NodeTraits.Of(chosen);
     }
+
+    private static string MoveCommand(string volume, string node) => SavedFolder.Parse(volume) is null
+        ? $"skep volume move {volume} {node}"
+        : $"skep volume restore {volume} --to {node}, after a backup of the stopped services";
 
     private static bool HasPlatform(ServiceSpec spec, Node node)
     {

@@ -31,7 +31,7 @@ internal sealed class HostFolders(DeployContext context, ProjectWriter writer, L
 
     private static Types.ServiceSpec SpecOf(ServiceStep step, List<string> folders) => new()
     {
-        Name = $"{step.Name}-folders",
+        Name = step.Name + Planning.Volumes.FolderRules.CreationJobSuffix,
         Labels = new() { [DockerLabels.Stack] = step.Spec.Stack()! },
         Mode = step.Node is null
             ? new() { GlobalJob = new() }

@@ -43,7 +43,7 @@ public sealed class ReleaseRecovery(DeployContext context, string project)
         Release release, ReleaseJournal journal, Leases leases, CancellationToken cancellation)
     {
         var specs = journal.Changes.SelectMany(change => new[] { change.Former, change.Wanted }).OfType<Types.ServiceSpec>();
-        await leases.LockVolumesAsync(specs.SelectMany(spec => spec.TaskTemplate.LocalVolumes()), TimeSpan.Zero, cancellation);
+        await leases.LockVolumesAsync(specs.SelectMany(spec => spec.RecordedVolumes()), TimeSpan.Zero, cancellation);
         var cluster = await _reader.ReadWithAllNodesAsync(release.Content!, cancellation);
         var undo = AbandonedUndo.Of(release, journal, cluster);
         if (undo.Plan is not { } plan)

@@ -143,7 +143,7 @@ internal sealed class Rollout(
         foreach (var service in step.RemovesFirst)
             await RemoveAsync(service, cancellation);
         await UntilVolumesAreFreeAsync(step, cancellation);
-        foreach (var volume in plan.Volumes.Where(volume => volume.IsAbandoned && step.Wanted.Data.Contains(volume.Name)))
+        foreach (var volume in plan.Volumes.Where(volume => volume.IsAbandoned && step.Wanted.DataNames.Contains(volume.Name)))
         {
             await leases.KeepAsync(cancellation);
             await new VolumeRecordStore(context.Api, context.NewId).WriteAsync(volume.Name, volume.NewRecord, cancellation);

@@ -56,7 +56,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         var engine = await _api.InfoAsync(cancellation);
         foreach (var (volume, nodes) in answers.Where(_ => cluster.FindNode(engine.Swarm.NodeID) is not null))
         {
-            if (await IsOnManagerAsync(volume, cancellation) is { } isThere)
+            if (SavedFolder.Parse(volume) is null && await IsOnManagerAsync(volume, cancellation) is { } isThere)
                 nodes[engine.Swarm.NodeID] = isThere;
         }
 
@@ -136,7 +136,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
     {
         TaskError.MissingImage => true,
         // The error ends with the path that is missing.
-        TaskError.MissingBindSource when task.Status.Err.TrimEnd().EndsWith($"/volumes/{volume}", StringComparison.Ordinal) => false,
+        TaskError.MissingBindSource when task.Status.Err.TrimEnd().EndsWith(PathOf("", volume), StringComparison.Ordinal) => false,
         _ => null,
     };
 
@@ -146,9 +146,11 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         TaskTemplate = new()
         {
             ContainerSpec =
-                new() { Image = s_noImage, Mounts = [MountOf($"{root}/volumes", "/all"), MountOf($"{root}/volumes/{volume}", "/one")] },
+                new() { Image = s_noImage, Mounts = [MountOf($"{root}/volumes", "/all"), MountOf(PathOf(root, volume), "/one")] },
         },
     };
+
+    private static string PathOf(string root, string volume) => SavedFolder.Parse(volume)?.Path ?? $"{root}/volumes/{volume}";
 
     /// <summary>An engine allows no other propagation for its own folders.</summary>
     private static Types.Mount MountOf(string source, string target) =>

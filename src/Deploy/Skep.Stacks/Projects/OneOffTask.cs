@@ -39,7 +39,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
         await using (var leases = new Leases(context, "skep run"))
         {
             // The data may be on its way to another node.
-            if (await leases.LockVolumesAsync(present.Spec.TaskTemplate.LocalVolumes(), timeout, cancellation))
+            if (await leases.LockVolumesAsync(present.Spec.RecordedVolumes(), timeout, cancellation))
                 present = await _api.Services.GetAsync(service, cancellation);
             var spec = await SpecOfAsync(present, cancellation);
             change(spec.TaskTemplate.ContainerSpec!);
@@ -113,7 +113,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     {
         var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
         if (service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true
-            || service.Spec.TaskTemplate.LocalVolumes().Any(volume => records.GetValueOrDefault(volume)?.IsHeld == true))
+            || service.Spec.RecordedVolumes().Any(volume => records.GetValueOrDefault(volume)?.IsHeld == true))
         {
             throw new CommandException(
                 $"a skep volume command (move, backup, restore or import) on the data of {service.Spec.Name} was "

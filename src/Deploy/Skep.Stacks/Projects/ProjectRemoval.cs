@@ -67,7 +67,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         ArgumentNullException.ThrowIfNull(approved);
         await using var leases = new Leases(context, "skep down");
         await leases.LockProjectAsync(project, timeout, cancellation);
-        var volumes = approved.Cluster.Services.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes())
+        var volumes = approved.Cluster.Services.SelectMany(service => service.Spec.RecordedVolumes())
             .Concat(approved.RemovedVolumes.Select(volume => volume.Name));
         await leases.LockVolumesAsync(volumes, timeout, cancellation);
 

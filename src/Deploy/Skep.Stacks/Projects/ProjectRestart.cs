@@ -29,7 +29,7 @@ public sealed class ProjectRestart(DeployContext context, string project)
         {
             var volumes = cluster.Services
                 .Where(service => names.Count == 0 || names.Contains(service.Spec.Name))
-                .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes());
+                .SelectMany(service => service.Spec.RecordedVolumes());
             await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
             cluster = await reader.ReadAsync(nothing, cancellation);
         }

@@ -79,7 +79,7 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
         var before = service.Spec.Constraints();
         var after = Redirected(service, successors);
         var shared = service.Spec.Mounts().Where(mount => MountStorage.Of(mount, service.Spec.Labels) == StorageKind.Shared).ToList();
-        var hasVolumes = service.Spec.Mounts().Except(shared).Any(VolumeLabels.IsNamed);
+        var hasVolumes = SavedFolder.WithVolumes(service.Spec).Except(shared).Any();
         if (after.SequenceEqual(before) || (!service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels) && hasVolumes))
             return;
         // Twice, or a first task that fails would roll the service back to the lost node.

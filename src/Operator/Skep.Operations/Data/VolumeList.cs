@@ -33,6 +33,8 @@ public sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCo
 
     public string UsedBy => this switch
     {
+        { Kept: null } when SavedFolder.Parse(Volume) is { } folder =>
+            $"{string.Join(", ", Services.DefaultIfEmpty("nobody"))} (host folder {folder.Path})",
         { Services.Count: > 0 } => string.Join(", ", Services) + (VolumeLabels.IsFiles(Volume) ? " (shipped folder)" : ""),
         { Volume: NodeStorage.Volume } => "the backups of other volumes",
         _ when Volume.StartsWith(VolumeLabels.StagingPrefix, StringComparison.Ordinal) => "backups (a staging copy, safe to remove)",

@@ -217,7 +217,7 @@ public sealed class RecoverOperation
         }
         var records = await new Stacks.Records.VolumeRecordStore(api).ReadAllAsync(cancellation);
         bool IsWaiting(Types.Service service) => failures.Count > 0 && (successors.ContainsKey(service.Spec.PinnedNode() ?? "")
-            || service.Spec.TaskTemplate.LocalVolumes()
+            || service.Spec.RecordedVolumes()
             .Any(volume => successors.ContainsKey(records.GetValueOrDefault(volume)?.NodeId ?? "")));
         var missing = await new RecoveredServices(api, _context.Clock, session.Context.Show)
             .WaitAsync(IsWaiting, _request.Timeout, cancellation);

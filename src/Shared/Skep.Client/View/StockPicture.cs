@@ -76,11 +76,13 @@ internal sealed class StockPicture : ClusterPicture
 
     protected override IEnumerable<DataService> DataServices =>
         from service in _lists.Services
-        let volumes = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(Docker.VolumeLabels.IsNamed).Select(mount => mount.Source)
+        let volumes = SavedFolder.WithVolumes(service.Spec).Select(mount => mount.Source)
         select new DataService(service.ID, service.Spec.Name, service.Spec.Labels, [.. volumes.Distinct()], service.Spec.TaskTemplate.Placement?.Constraints)
         {
             Written = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
                 .Where(mount => !mount.ReadOnly && VolumeRecord.AppliesTo(mount)).Select(mount => mount.Source),
+            WrittenFolders = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
+                .Where(mount => mount is { Type: "bind", ReadOnly: false }).Select(mount => mount.Source),
             StartsFirst = service.Spec.UpdateConfig?.Order == "start-first",
             Shared = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
                 .Where(mount => MountStorage.Of(mount) == StorageKind.Shared).Select(mount => mount.Source),

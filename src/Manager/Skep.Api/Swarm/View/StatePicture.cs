@@ -98,12 +98,17 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override ServiceNeeds NeedsOf(string serviceId) => _state.Services.TryGetValue(serviceId, out var service) ? StateNeeds.Of(_state, service) : ServiceNeeds.None;
 
+    private static IEnumerable<string> SavedFoldersOf(Wire.ServiceSpec spec) => spec.Task.Container.Mounts
+        .Where(mount => mount.Type == Wire.Mount.Types.Type.Bind)
+        .Select(mount => Docker.SavedFolder.Of(spec.Annotations.Name, spec.Annotations.Labels, mount.Source)?.Volume).OfType<string>();
+
     protected override IEnumerable<DataService> DataServices =>
         from service in _state.Services.Values
         where service.Spec.Task?.Container?.Mounts.Count > 0
         let volumes = service.Spec.Task.Container.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume && mount.Source.Length > 0)
             .Where(mount => !Docker.VolumeLabels.IsFiles(mount.Source) && mount.VolumeOptions?.Labels.ContainsKey(Docker.VolumeLabels.Unprotected) != true)
             .Select(mount => mount.Source)
+            .Concat(SavedFoldersOf(service.Spec))
         select new DataService(service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels, [.. volumes.Distinct()], service.Spec.Task.Placement?.Constraints)
         {
             Written = from mount in service.Spec.Task.Container.Mounts
@@ -111,6 +116,8 @@ internal sealed class StatePicture : ClusterPicture
                       where mount is { Type: Wire.Mount.Types.Type.Volume, Readonly: false }
                           && Docker.VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options, mount.VolumeOptions?.Labels)
                       select mount.Source,
+            WrittenFolders = service.Spec.Task.Container.Mounts
+                .Where(mount => mount is { Type: Wire.Mount.Types.Type.Bind, Readonly: false }).Select(mount => mount.Source),
             StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
             Shared = from mount in service.Spec.Task.Container.Mounts
                      let driver = mount.VolumeOptions?.DriverConfig
