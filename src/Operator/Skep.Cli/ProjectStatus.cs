@@ -21,6 +21,7 @@ internal static class ProjectStatus
             var json = HealthOutput.AddTo(new JsonObject { ["project"] = project, ["release"] = found.Row.Release?.Number },
                 found.Row.Health, found.Problems);
             json["conditions"] = HealthOutput.ToJson(found.Conditions);
+            json["notes"] = Json.Array(found.Notes);
             Console.WriteLine(json.ToJsonString());
             return;
         }
@@ -29,6 +30,7 @@ internal static class ProjectStatus
             Console.WriteLine($"Requests in the last 5 minutes: {requests.Total}, of which {requests.Failed} failed");
         Console.WriteLine();
         HealthOutput.Write(found.Problems, DateTimeOffset.UtcNow);
+        HealthOutput.WriteNotes(found.Notes);
         if (found.Row.Health != Condition.Good)
         {
             var isAdmin = (await api.PermitAsync(cancellation)).Role == Docker.Access.Role.Admin;

@@ -180,6 +180,7 @@ internal static class StatusCommand
         HealthOutput.Write(verdict.Problems, verdict.Time, namesApplications: true);
         foreach (var condition in verdict.Unknown.Take(MostNodes))
             Console.WriteLine($"unknown: {condition.Evidence}");
+        HealthOutput.WriteNotes(verdict.Notes);
         AnsiConsole.MarkupLine(LastLine(verdict, status.IsWhole));
     }
 
