@@ -41,6 +41,12 @@ namespace Skep.Volumes.Helpers;
 [JsonDerivedType(typeof(Finish), nameof(Finish))]
 [JsonDerivedType(typeof(ReadSecret), nameof(ReadSecret))]
 [JsonDerivedType(typeof(RemoveVolume), nameof(RemoveVolume))]
+[JsonDerivedType(typeof(FindFiles), nameof(FindFiles))]
+[JsonDerivedType(typeof(PrepareFolder), nameof(PrepareFolder))]
+[JsonDerivedType(typeof(Freeze), nameof(Freeze))]
+[JsonDerivedType(typeof(SaveJournals), nameof(SaveJournals))]
+[JsonDerivedType(typeof(RetireFiles), nameof(RetireFiles))]
+[JsonDerivedType(typeof(DeliverFile), nameof(DeliverFile))]
 internal abstract record HelperRequest
 {
     public sealed record Inspect : HelperRequest<DiskReport>;
@@ -159,6 +165,31 @@ internal abstract record HelperRequest
     /// <returns>False if there was none.</returns>
     /// <param name="Project">The project that must have created it; null for any.</param>
     public sealed record RemoveVolume(string Volume, string? Project = null) : HelperRequest<bool>;
+
+    /// <returns>Those of the paths that a running container of the service has.</returns>
+    public sealed record FindFiles(string ServiceId, IReadOnlyList<string> Paths) : HelperRequest<string[]>;
+
+    /// <summary>Where the data file of a volume goes: to a path in the volume <paramref name="Folder"/>.</summary>
+    public sealed record FilePlace(string Volume, string Folder, string Path);
+
+    /// <summary>Checks the place. An empty volume gets what the image, unless that is null, has at the mount's target.</summary>
+    public sealed record PrepareFolder(FilePlace Place, string? Image, string Target) : HelperRequest<Done>;
+
+    /// <summary>Pauses the containers that mount the volumes, until <see cref="Finish"/>.</summary>
+    public sealed record Freeze(IReadOnlyList<string> Volumes) : HelperRequest<Done>;
+
+    /// <summary>Copies the journals of a data file from its frozen container into its volume, unless it is retired.</summary>
+    public sealed record SaveJournals(string Volume) : HelperRequest<Done>;
+
+    /// <summary>
+    /// Renames data files, so that no task can mount them, and kills their frozen containers. It is completed even if the
+    /// command disconnects.
+    /// </summary>
+    public sealed record RetireFiles(IReadOnlyList<string> Volumes) : HelperRequest<Done>;
+
+    /// <summary>Copies a retired file and its journals to a place, unless that has got them already.</summary>
+    /// <returns>The new name of another file that was there; empty if there was none.</returns>
+    public sealed record DeliverFile(FilePlace Place) : HelperRequest<string>;
 }
 
 internal abstract record HelperRequest<TReply> : HelperRequest;

@@ -51,7 +51,8 @@ public sealed class HelperProgram
             }
             var work = Task.Factory.StartNew(
                 () => worker.Do(request), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            if (request is not (HelperRequest.Swap or HelperRequest.Finish) && await Task.WhenAny((Task)work, next) == next && await next is null)
+            var isCompleted = request is HelperRequest.Swap or HelperRequest.RetireFiles or HelperRequest.Finish;
+            if (!isCompleted && await Task.WhenAny((Task)work, next) == next && await next is null)
                 return;
             try
             {

@@ -91,8 +91,15 @@ internal static class NodeEngine
         ];
     }
 
-    private static bool IsHelper(Types.ContainerSummary container) =>
+    /// <inheritdoc cref="HelperRequest.FindFiles"/>
+    public static async Task<string[]> FindAsync(HelperRequest.FindFiles request)
+    {
+        using var engine = Connect();
+        return await Databases.Journals.InContainersAsync(engine, request.ServiceId, request.Paths, CancellationToken.None);
+    }
+
+    public static bool IsHelper(Types.ContainerSummary container) =>
         container.Names?[0].StartsWith($"/{HelperLeftovers.NamePrefix}", StringComparison.Ordinal) == true;
 
-    private static DockerApi Connect() => DockerApi.Connect($"unix://{VolumeProgram.UsualSocket}");
+    public static DockerApi Connect() => DockerApi.Connect($"unix://{VolumeProgram.UsualSocket}");
 }

@@ -35,6 +35,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     private readonly VolumeLocks _dataLocks = new(folders.Kept);
     private readonly VolumeLocks _stagingLocks = new(folders.Cache);
     private readonly OldCopy _old = new();
+    private readonly FileMoveWorker _files = new(folders.Volumes, new FileMoveEngine());
     private readonly Dictionary<string, Repository> _repositories = [];
     private readonly ConcurrentStack<Action> _deferred = new();
     private readonly Action<long, long> _progress = listener.Progress ?? ((_, _) => { });
@@ -82,6 +83,10 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return File.ReadAllText($"/run/secrets/{Path.GetFileName(secret.Name)}");
             case ListWriters list:
                 return NodeEngine.WritersOfAsync(list.Volume).GetAwaiter().GetResult();
+            case FindFiles find:
+                return NodeEngine.FindAsync(find).GetAwaiter().GetResult();
+            case DeliverFile deliver:
+                return _files.Deliver(deliver.Place);
             case RemoveVolume remove:
                 NodeEngine.RemoveVolumeAsync(VolumeLabels.StagingPrefix + remove.Volume).GetAwaiter().GetResult();
                 return NodeEngine.RemoveVolumeAsync(remove.Volume, remove.Project).GetAwaiter().GetResult();
@@ -168,6 +173,19 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
             case UseAsScratch:
                 ClearAll();
                 _deferred.Push(ClearAll);
+                break;
+            case PrepareFolder prepare:
+                _files.Prepare(prepare);
+                break;
+            case Freeze freeze:
+                _deferred.Push(_files.Thaw);
+                _files.Freeze(freeze.Volumes);
+                break;
+            case SaveJournals save:
+                _files.SaveJournals(save.Volume);
+                break;
+            case RetireFiles retire:
+                _files.Retire(retire.Volumes);
                 break;
             case Finish:
                 RunDeferred();
