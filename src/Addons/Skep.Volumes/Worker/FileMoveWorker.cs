@@ -8,7 +8,7 @@ using static Skep.Volumes.Helpers.HelperRequest;
 namespace Skep.Volumes.Worker;
 
 /// <summary>
-/// A helper's part of <see cref="Databases.FileMoveRun"/>. The journals are saved into the folder "moved" of the file's
+/// Takes a data file into a folder, for a deployment. The journals are saved into the folder "moved" of the file's
 /// volume. The file then follows by one rename, after which no task can mount it, and that folder is a complete copy.
 /// </summary>
 /// <param name="volumes">The folder with the helper's volumes.</param>
