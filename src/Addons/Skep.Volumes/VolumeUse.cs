@@ -43,15 +43,14 @@ public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList
     internal static bool NeedsPin(Types.Mount mount) => MountStorage.Of(mount) == StorageKind.Local && !MountStorage.IsInMemory(mount);
 
     /// <summary>The services that use a volume, and those that share another volume with one of them.</summary>
-    /// <param name="links">Whether another volume counts; null if all do.</param>
-    internal static List<Types.Service> Together(string volume, IReadOnlyList<Types.Service> services, Func<string, bool>? links = null)
+    internal static List<Types.Service> Together(string volume, IReadOnlyList<Types.Service> services)
     {
         var (volumes, users) = (new HashSet<string> { volume }, new List<Types.Service>());
         for (var known = -1; known < users.Count;)
         {
             known = users.Count;
             users = [.. services.Where(service => Volumes(service).Any(mount => volumes.Contains(mount.Source)))];
-            volumes.UnionWith(users.SelectMany(Volumes).Select(mount => mount.Source).Where(links ?? (_ => true)));
+            volumes.UnionWith(users.SelectMany(Volumes).Select(mount => mount.Source));
         }
         return users;
     }

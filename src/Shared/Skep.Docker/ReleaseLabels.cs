@@ -42,6 +42,8 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     public IReadOnlyList<string> RunningJobs => List(".running-jobs");
 
+    public IReadOnlyList<string> SkippedJobs => List(".skipped-jobs");
+
     public IReadOnlyList<string> Notes => List(".notes");
 
     /// <summary>Its long-running services, each as SERVICE:HASH. See <see cref="ContainerHash"/>.</summary>

@@ -59,6 +59,12 @@ public static class VolumeLabels
     /// <summary>Of such a secret: the retention that the volume's services stated last: "all", or "daily=7 last=3".</summary>
     public const string Retention = "skep.backup.retention";
 
+    /// <summary>Of such a secret: the project that owned the volume last.</summary>
+    public const string Owner = "skep.backup.owner";
+
+    /// <summary>Of such a secret: when a snapshot was restored, and the migrations that its data had.</summary>
+    public const string Migrations = "skep.backup.migrations";
+
     /// <summary>Of such a secret: when the volume lost most of its size, and how much.</summary>
     public const string SizeDrop = "skep.backup.size-drop";
 
@@ -130,6 +136,10 @@ public static class VolumeLabels
 
     /// <summary>Whether a service wants the cluster to save it.</summary>
     public static bool HasSchedule(IReadOnlyDictionary<string, string>? labels) => labels?.Keys.Any(IsPolicy) == true && !IsNo(labels.GetValueOrDefault($"{Policy}.schedule") ?? labels.GetValueOrDefault(Policy));
+
+    /// <summary>Whether a service has verify: never.</summary>
+    public static bool ForbidsRestoreTests(IReadOnlyDictionary<string, string>? labels) =>
+        IsNo(labels?.GetValueOrDefault($"{Policy}.verify"));
 
     public static bool IsNo(string? value) => value?.Trim().ToUpperInvariant() is "FALSE" or "NO" or "OFF" or "NEVER";
 

@@ -100,7 +100,8 @@ internal sealed class Applications
     {
         var (services, routes, volumes) = (_facts.Applications[name].ToList(), _routes[name].ToList(), _volumes[name].ToList());
         var counted = routes.DistinctBy(route => route.Route.ServiceId).Select(route => route.Requests).OfType<RequestCounts>().ToList();
-        var worst = _conditions[name].Where(condition => condition.State != Condition.Good).OrderBy(condition => condition.State != Condition.Bad).FirstOrDefault();
+        var worst = _conditions[name].Where(condition => condition.AffectsHealth)
+            .OrderBy(condition => condition.State != Condition.Bad).FirstOrDefault();
         return new(
             name,
             HealthReport.HealthOf(_conditions[name]),

@@ -86,6 +86,12 @@ public sealed record BackupState(string Volume, string Repository)
     public static IReadOnlyDictionary<string, BackupState> ByVolume(IEnumerable<IReadOnlyDictionary<string, string>?> secrets) =>
         secrets.Select(Of).OfType<BackupState>().DistinctBy(state => state.Volume).ToDictionary(state => state.Volume);
 
+    /// <summary>For a volume that waits for its first backup.</summary>
+    /// <param name="due">Null if that is not known.</param>
+    public static string FirstBackupText(string volume, DateTimeOffset? due) => $"{volume} has no backup yet. "
+        + (due is { } time ? FormattableString.Invariant($"The first one is due at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC. ") : "")
+        + $"To make one now: skep volume backup {volume}";
+
     /// <summary>Whether the backup that is due has used half of its time.</summary>
     public bool IsSlow(DateTimeOffset now) => !(Saved >= Due) && Deadline > Due && now - Due > (Deadline - Due - Slack) / 2;
 

@@ -178,6 +178,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                     $"{service.Name} has a backup schedule, but its volume for each task ({volume}) cannot be backed up.",
                     $"make each replica a service with a volume of its own"));
             }
+            if (backup is not null && VolumeLabels.ForbidsRestoreTests(service.Labels))
+                backup = backup with { VerifyFailure = null };
             foreach (var fault in backup?.Faults(node, now) ?? [])
             {
                 var (remedy, shared) = BackupAdvice.For(fault, volume, node);

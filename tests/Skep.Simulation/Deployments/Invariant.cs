@@ -31,6 +31,9 @@ internal static class Invariant
     public const string NoOldBackup = "a copy that went back in time is reported, and not backed up";
     public const string NoFlag = "every safe sequence of data commands succeeds without a flag";
 
+    public const string OwnData = "a command stops, saves and replaces only the volumes that its project owns, or that it names";
+    public const string TrueSnapshot = "a restore that yields less or other data than it seems to says so, or is refused";
+
     public const string Repeatable = "a command on hosts that is repeated without faults finishes";
     public const string NoUnaskedLoss = "no machine or volume with data is destroyed unasked";
     public const string Quorum = "no step loses the quorum";

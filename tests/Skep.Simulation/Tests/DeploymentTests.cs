@@ -72,6 +72,13 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void A_rollback_gets_no_data_of_a_later_release_that_the_history_has_lost() => Hold(38662, 1, () => new DataMutant());
 
     [Fact]
+    public void A_few_histories_of_two_projects_hold() => Hold(1, 4, () => new Deployments.Owners.OwnerMutant());
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_histories_of_two_projects_hold() => Hold(5, 26, () => new Deployments.Owners.OwnerMutant());
+
+    [Fact]
     public void A_few_lives_of_a_cluster_hold() => Hold(1, 6, () => new LifecycleMutant());
 
     [Fact]

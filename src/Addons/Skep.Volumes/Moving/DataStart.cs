@@ -125,7 +125,7 @@ internal sealed class DataStart(
         (service.Spec.Stack() ?? service.ID, service.Spec.Name.Split('@').ElementAtOrDefault(1));
 
     /// <summary>Only a release knows depends_on.</summary>
-    private static async Task<List<WantedService>> ReleasedAsync(
+    public static async Task<List<WantedService>> ReleasedAsync(
         VolumeContext context, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
     {
         var released = new Dictionary<string, Release?>();

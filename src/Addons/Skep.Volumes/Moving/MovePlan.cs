@@ -38,9 +38,6 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>Those of the volumes that had one when the plan was made.</summary>
     internal IReadOnlyDictionary<string, VolumeRecord> Records { get; init; } = new Dictionary<string, VolumeRecord>();
 
-    /// <summary>See <see cref="VolumeMap.WithoutBorrowers"/>.</summary>
-    internal bool IsBackup { get; init; }
-
     public IEnumerable<string> Names => Volumes.Select(volume => volume.Source);
 
     public bool Stays => From.ID == To.ID;
@@ -50,8 +47,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
 
     public string VolumeNames => string.Join(", ", Names);
 
-    /// <summary>The service whose release the data belongs to. Other projects may only read it.</summary>
-    internal Types.Service? Writer => Users.OrderBy(user => VolumeUse.Volumes(user).All(mount => mount.ReadOnly)).FirstOrDefault();
+    /// <summary>The project whose releases the data belongs to: its owner, or else one that writes to it.</summary>
+    internal string? Project => Group.Owners.Of(Group.Volume) is [_, ..] owner ? owner
+        : Users.OrderBy(user => Group.MountsOf(user).All(mount => mount.ReadOnly)).FirstOrDefault()?.Spec.Stack();
 
     public string ServiceNames => string.Join(", ", Services.Count > 0 ? Services.Select(service => service.Name) : Users.Select(job => job.Spec.Name));
 
@@ -68,10 +66,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     internal async Task<MovePlan> RefreshAsync(DockerApi api, CancellationToken cancellation)
     {
         var records = await MoveRecords.ReadAsync(api, cancellation);
-        var services = await api.Services.ListAsync(cancellation);
-        if (IsBackup)
-            services = VolumeMap.WithoutBorrowers(services);
-        var group = new VolumeGroup(Group.Volume, services, Group.IsWide);
+        var group = Group.Again(await api.Services.ListAsync(cancellation));
         var users = group.Users.ToDictionary(service => service.ID);
         if (!group.IsSameAs(Group))
             throw new CommandException($"the services of {VolumeNames} have changed meanwhile, so none was stopped: try again");
@@ -82,22 +77,34 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         return this with { Users = [.. users.Values], Services = [.. Services.Select(service => service.Again(users[service.Service.ID]))] };
     }
 
+    /// <inheritdoc cref="Of(VolumeMap, string, string?, bool, GroupScope, bool)"/>
+    public static MovePlan Of(string volume, string? to, IReadOnlyList<Types.Service> services,
+        IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false,
+        IReadOnlyDictionary<string, VolumeRecord>? records = null, bool activatesSource = false) =>
+        Of(new(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>()),
+            volume, to, isSaved, GroupScope.Project, activatesSource);
+
     /// <param name="volume">The volume's name.</param>
+    /// <param name="inPlace">What belongs to it if it stays on its node.</param>
     /// <param name="to">The name or id of a node; null if all stays where it is. It may also name that node.</param>
     /// <param name="isSaved">Whether the data is elsewhere too, so that the node which had it is not needed.</param>
     /// <param name="activatesSource">Whether the caller makes the node with the data active first.</param>
     /// <exception cref="CommandException">It cannot move there. The message says why, and what helps.</exception>
-    public static MovePlan Of(string volume, string? to, IReadOnlyList<Types.Service> services,
-        IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false,
-        IReadOnlyDictionary<string, VolumeRecord>? records = null, bool activatesSource = false)
+    internal static MovePlan Of(VolumeMap map, string volume, string? to, bool isSaved, GroupScope inPlace, bool activatesSource = false)
     {
-        var map = new VolumeMap(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>());
-        var (group, wide) = (new VolumeGroup(volume, services), new VolumeGroup(volume, services, isWide: true));
-        var source = group.IsShared(volume) ? SharedSource(wide, map, to, isSaved) : LocalSource(group, map, to, isSaved);
+        var (nodes, owners) = (map.Nodes, map.Owners);
+        VolumeGroup GroupOf(bool stays, bool isWide) => new(volume, map.Services, isWide, owners, stays ? inPlace : GroupScope.Node);
+        var group = GroupOf(stays: to is null, isWide: false);
+        var source = group.IsShared(volume)
+            ? SharedSource(GroupOf(stays: to is null, isWide: true), map, to, isSaved)
+            : LocalSource(group, map, to, isSaved);
         var target = to is null ? source : Find(to, nodes);
-        // Shared volumes never move. They join a backup or restore in place if one node reaches all the volumes.
-        if (source.ID == target.ID && wide.NodesIn(map).TrueForAll(node => node == source.ID))
-            group = wide;
+        if (source.ID == target.ID)
+        {
+            // Shared volumes never move. They join a backup or restore in place if one node reaches all the volumes.
+            var wide = GroupOf(stays: true, isWide: true);
+            group = wide.NodesIn(map).TrueForAll(node => node == source.ID) ? wide : GroupOf(stays: true, isWide: false);
+        }
         var moved = group.Users;
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != NodeState.Ready && !(isSaved && node != target))
             is { } lost)
@@ -129,6 +136,10 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             Group = group,
             Records = group.OnNode.Select(map.Records.GetValueOrDefault).OfType<VolumeRecord>().ToDictionary(found => found.Volume),
         };
+        // A restore of this project's volumes must not start a service on another's, which is half restored.
+        if (moved.Select(service => service.Spec.Labels?.GetValueOrDefault(VolumeLabels.Restoring)).OfType<string>().Except(plan.Names)
+            .FirstOrDefault(other => plan.LockedNames.Contains(other) && owners.Of(other) != owners.Of(volume)) is { } unfinished)
+            throw UnfinishedRestore(unfinished);
         return isSaved || !plan.IsMixed ? plan : throw UnfinishedRestore(volume);
     }
 
@@ -286,7 +297,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         }
         if (service.Spec.Mode.ReplicatedJob is { } job)
             yield return $"the job {name} also moves to {there}"
-                + (isSaved || job.TotalCompletions == 0 ? "" : ", which makes it run once more");
+                + (job.TotalCompletions == 0 || Planning.Labels.IsScheduled(service.Spec.Labels) ? ""
+                    : ". It runs again only in the next deployment that includes it");
         if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => NodeConstraint.Parse(constraint)?.IsId == false) is { } own
             && NodeConstraint.NodeIn([own]) != there)
             yield return $"{name} has the constraint {own}. Write {there} into its Compose file, or remove that constraint";

@@ -34,6 +34,16 @@ public sealed class PauseRecovery(VolumeContext context)
         }
     }
 
+    /// <summary>The same for the pauses that concern a command, which should not wait for the leases of other projects.</summary>
+    /// <param name="subjects">The volumes and projects that it names; empty for all.</param>
+    public async Task RunForAsync(IReadOnlyCollection<string> subjects, CancellationToken cancellation)
+    {
+        var related = (await FindAsync(volumes: null, cancellation)).Where(pause => subjects.Count == 0
+            || pause.Names.Concat(pause.Users.Select(VolumeOwners.ProjectOf)).Any(subjects.Contains));
+        if (related.SelectMany(pause => pause.Names).ToHashSet() is { Count: > 0 } volumes)
+            await RunAsync(volumes, cancellation);
+    }
+
     /// <summary>The same for the leader.</summary>
     public async Task<RecoveryOutcome> RunForLeaderAsync(IReadOnlySet<string> volumes, CancellationToken cancellation)
     {

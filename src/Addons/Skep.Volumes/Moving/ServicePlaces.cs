@@ -128,10 +128,12 @@ internal sealed class ServicePlaces(VolumeContext context)
         return started;
     }
 
-    /// <summary>Has the jobs among these services follow their volumes.</summary>
+    /// <summary>Has the jobs among these services follow their volumes, without running again.</summary>
     public async Task PlaceJobsAsync(IEnumerable<Types.Service> services, string node)
     {
-        foreach (var job in services.Where(service => service.Spec.Mode.ReplicatedJob is not null))
+        var jobs = services.Where(service => service.Spec.Mode.ReplicatedJob is not null).ToList();
+        await new Restoring.ProjectJobs(context).HoldAsync(jobs, CancellationToken.None);
+        foreach (var job in jobs)
             await PlaceAsync(job.ID, MovePlan.ConstraintsOn(node, job.Spec.Constraints()), CancellationToken.None);
     }
 

@@ -2,30 +2,49 @@ using Skep.Planning.Specs;
 
 namespace Skep.Volumes.Moving;
 
+internal enum GroupScope
+{
+    /// <summary>All that must be on one node, whatever its project.</summary>
+    Node,
+
+    /// <summary>The volumes of one project, and all services that use them.</summary>
+    Project,
+
+    /// <summary>The same, without other projects' services that only read them.</summary>
+    Backup,
+}
+
 /// <summary>The volumes and services on which a command works together.</summary>
 internal sealed class VolumeGroup
 {
     private readonly Dictionary<string, StorageKind> _storage;
+    private readonly GroupScope _scope;
 
     /// <param name="isWide">
     /// Whether it has all volumes of its services. Otherwise it has those that go from node to node together, or only
     /// the one shared volume.
     /// </param>
-    public VolumeGroup(string volume, IReadOnlyList<Types.Service> services, bool isWide = false)
+    public VolumeGroup(
+        string volume, IReadOnlyList<Types.Service> services, bool isWide = false, VolumeOwners? owners = null, GroupScope scope = default)
     {
-        (Volume, IsWide, _storage) = (volume, isWide, VolumeUse.StorageOf(services));
-        bool Links(string other) => isWide || other == volume || !(IsShared(volume) || IsShared(other));
+        (Volume, IsWide, _storage, _scope) = (volume, isWide, VolumeUse.StorageOf(services), scope);
+        Owners = owners ?? new(services);
         var byMode = services.ToLookup(service => service.Spec.IsGlobal());
-        Users = VolumeUse.Together(volume, [.. byMode[false]], Links);
+        var names = Linked([.. byMode[false]]);
+        bool IsUser(Types.Service service) => VolumeUse.Volumes(service)
+            .Any(mount => names.Contains(mount.Source) && !(scope == GroupScope.Backup && Owners.IsOnlyRead(mount, service)));
+        Users = [.. byMode[false].Where(IsUser)];
         var own = services.SelectMany(VolumeUse.Volumes).FirstOrDefault(mount => mount.Source == volume) ?? VolumeUse.Plain(volume);
         Mounts =
         [
-            .. Users.SelectMany(VolumeUse.Volumes).Where(mount => Links(mount.Source)).DefaultIfEmpty(own)
+            .. Users.SelectMany(VolumeUse.Volumes).Where(mount => names.Contains(mount.Source)).DefaultIfEmpty(own)
                 .OrderBy(mount => IsShared(mount.Source)).ThenBy(mount => mount.Source, StringComparer.Ordinal)
                 .ThenBy(mount => !VolumeRecord.AppliesTo(mount)).DistinctBy(mount => mount.Source),
         ];
-        Globals = [.. byMode[true].Where(service => MountsOf(service).Any())];
+        Globals = [.. byMode[true].Where(IsUser)];
     }
+
+    public VolumeOwners Owners { get; }
 
     public string Volume { get; }
 
@@ -50,6 +69,9 @@ internal sealed class VolumeGroup
     /// <summary>Those of a service's mounts that are in this group.</summary>
     public IEnumerable<Types.Mount> MountsOf(Types.Service service) =>
         VolumeUse.Volumes(service).Where(mount => Mounts.Exists(own => own.Source == mount.Source));
+
+    /// <summary>The same group, with the services as they are now.</summary>
+    public VolumeGroup Again(IReadOnlyList<Types.Service> services) => new(Volume, services, IsWide, Owners.With(services), _scope);
 
     public bool IsSameAs(VolumeGroup other) => Members().SetEquals(other.Members());
 
@@ -77,9 +99,24 @@ internal sealed class VolumeGroup
             ?? throw new CommandException($"no active node can run {services[0].Spec.Name} and reach {Volume}. See: docker node ls");
     }
 
-    /// <summary>Whether it has all volumes of a service that are not shared.</summary>
+    /// <summary>Whether it has all volumes of a service that are neither shared nor another project's.</summary>
     public bool HasAllOf(Types.Service service) =>
-        VolumeUse.Volumes(service).Except(MountsOf(service)).All(mount => IsShared(mount.Source));
+        LinkedBy(service).All(volume => IsShared(volume) || Mounts.Exists(mount => mount.Source == volume));
+
+    private IEnumerable<string> LinkedBy(Types.Service service) => VolumeUse.Volumes(service).Select(mount => mount.Source)
+        .Where(volume => _scope == GroupScope.Node || Owners.IsHeldBy(volume, VolumeOwners.ProjectOf(service)));
+
+    private HashSet<string> Linked(List<Types.Service> services)
+    {
+        var (names, links) = (new HashSet<string> { Volume }, services.ConvertAll(service => LinkedBy(service).ToList()));
+        for (var known = 0; known < names.Count;)
+        {
+            known = names.Count;
+            foreach (var volumes in links.Where(names.Overlaps))
+                names.UnionWith(volumes.Where(other => IsWide || !(IsShared(Volume) || IsShared(other))));
+        }
+        return names;
+    }
 
     private HashSet<string> Members() =>
     [

@@ -1,4 +1,3 @@
-using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 
 namespace Skep.Volumes.Moving;
@@ -10,6 +9,11 @@ public sealed record VolumeMap(
     IReadOnlyList<Types.Node> Nodes,
     IReadOnlyDictionary<string, VolumeRecord> Records)
 {
+    /// <summary>By volume. See <see cref="VolumeLabels.Owner"/>.</summary>
+    public IReadOnlyDictionary<string, string>? FormerOwners { get; init; }
+
+    public VolumeOwners Owners => new(Services, FormerOwners);
+
     public static async Task<VolumeMap> ReadAsync(DockerApi api, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
@@ -17,33 +21,27 @@ public sealed record VolumeMap(
             await api.Services.ListAsync(cancellation),
             await api.Tasks.ListAsync(cancellation),
             await api.Nodes.ListAsync(cancellation),
-            await MoveRecords.ReadAsync(api, cancellation));
+            await MoveRecords.ReadAsync(api, cancellation))
+        {
+            FormerOwners = await Saving.BackupRecord.OwnersAsync(api, cancellation),
+        };
     }
 
-    /// <inheritdoc cref="MovePlan.Of"/>
-    public MovePlan Plan(string volume, string? to, bool isSaved) => MovePlan.Of(volume, to, Services, Tasks, Nodes, isSaved, Records);
+    /// <inheritdoc cref="MovePlan.Of(VolumeMap, string, string?, bool, GroupScope, bool)"/>
+    public MovePlan Plan(string volume, string? to, bool isSaved) => MovePlan.Of(this, volume, to, isSaved, GroupScope.Project);
 
-    /// <inheritdoc cref="MovePlan.Of"/>
-    public MovePlan PlanBackup(string volume) =>
-        (this with { Services = WithoutBorrowers(Services) }).Plan(volume, to: null, isSaved: false) with { IsBackup = true };
+    /// <inheritdoc cref="Plan"/>
+    public MovePlan PlanBackup(string volume) => MovePlan.Of(this, volume, to: null, isSaved: false, GroupScope.Backup);
 
-    /// <summary>
-    /// A backup neither stops nor waits for a service that only reads another project's volume. One with further volumes
-    /// stays, because those are restored together with it.
-    /// </summary>
-    internal static List<Types.Service> WithoutBorrowers(IReadOnlyList<Types.Service> services)
+    /// <summary>The named volumes of a project's services, without those of other projects.</summary>
+    public IReadOnlyList<string> VolumesOf(string project)
     {
-        var writers = services.Where(service => !VolumeLabels.IsSkeps(service.Spec.Labels) && !service.Spec.IsOneOff())
-            .SelectMany(VolumeUse.Volumes, (service, mount) => (Project: service.Spec.Stack(), Mount: mount))
-            .Where(use => !use.Mount.ReadOnly).ToLookup(use => use.Mount.Source, use => use.Project);
-        bool Borrows(Types.Service service) => VolumeUse.Volumes(service).ToList() is [{ ReadOnly: true } mount]
-            && writers.Contains(mount.Source) && !writers[mount.Source].Contains(service.Spec.Stack())
-            && service.Spec.Labels?.Keys.Any(VolumeLabels.IsPolicy) != true;
-        return [.. services.Where(service => !Borrows(service))];
+        var owners = Owners;
+        return [.. MountedBy(project).Where(volume => owners.IsHeldBy(volume, project))];
     }
 
-    /// <summary>The named volumes of a project's services.</summary>
-    public IReadOnlyList<string> VolumesOf(string project) =>
+    /// <summary>All named volumes of a project's services.</summary>
+    public IReadOnlyList<string> MountedBy(string project) =>
         [.. Services.Where(service => service.Spec.Stack() == project).SelectMany(VolumeUse.Volumes)
             .Select(mount => mount.Source).Distinct().Order(StringComparer.Ordinal)];
 

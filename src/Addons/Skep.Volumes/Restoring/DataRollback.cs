@@ -18,6 +18,9 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
 {
     private readonly DockerApi _api = context.Api;
 
+    /// <summary>The only volumes that are restored; empty for all that the project owns.</summary>
+    public IReadOnlyList<string> Volumes { get; init; } = [];
+
     /// <param name="release">Null for the previous one, or with a choice, for that of the chosen snapshot.</param>
     /// <param name="choice">Null for the last snapshot of the release.</param>
     public async Task<DataRollbackResult> RunAsync(int? release, SnapshotChoice? choice, CancellationToken cancellation)
@@ -32,9 +35,10 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
             + $"Name a release with --to. See: skep releases {project}");
         if (named is null && !WrittenBy(target).SetEquals(WrittenBy(history.Current)))
             restores = await PlanAsync(choice!, target, cancellation);
+        restores = [.. restores.Select(restore => WithMigrationWarnings(restore, history.OriginOf(target)))];
 
         var replaced = restores.SelectMany(restore => restore.Sources.Keys).ToHashSet();
-        var preview = new DataReplacement(replaced, source is null ? 0 : history.OriginOf(source));
+        var preview = new DataReplacement(replaced, RestorePlan.DataReleaseOf(restores, history));
         var plan = await engine.RollBackAsync(
             project, target.Number, options with { IsDryRun = true, Replacement = preview }, cancellation);
         foreach (var line in restores.SelectMany(restore => restore.Lines(context.Now)).Distinct())
@@ -57,7 +61,7 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     internal static async Task<string> AdviceAsync(DockerApi api, IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
     {
         if (plans[0].Sources.Values.FirstOrDefault() is not RestoreSource.Backup { Snapshot: var snapshot }
-            || plans[0].Place.Writer?.Spec.Stack() is not { } project)
+            || plans[0].Place.Project is not { } project)
             return "";
         var history = await new ReleaseStore(api).OfStackAsync(project, cancellation);
         if (ReleaseTag.Find(snapshot, history) is not { Outcome: Release.Succeeded } release || release == history.Current)
@@ -87,31 +91,42 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         };
     }
 
+    private static RestorePlan WithMigrationWarnings(RestorePlan plan, int release) => plan with
+    {
+        Warnings =
+        [
+            .. plan.Warnings,
+            .. plan.Sources.Values.OfType<RestoreSource.Backup>()
+                .Select(source => new ContentChecks(source.Location.Volume, source.Snapshot).MigrationWarning(release, source.History))
+                .OfType<string>(),
+        ],
+    };
+
     private static HashSet<string> WrittenBy(Release? release) =>
         [.. release?.Content?.Services.SelectMany(service => service.Spec.TaskTemplate.WrittenSources()) ?? []];
 
     private async Task<IReadOnlyList<RestorePlan>> PlanAsync(SnapshotChoice choice, Release? release, CancellationToken cancellation)
     {
         var planner = new RestorePlanner(context);
-        return await planner.RestorableAsync(project, WrittenBy(release), cancellation) is [_, ..] volumes
-            ? await planner.PlanAsync(new(volumes, choice), cancellation)
-            : throw new CommandException($"that release of {project} writes to no volume with backups. Leave out --with-data");
+        return await planner.RestorableAsync(project, WrittenBy(release), Volumes, cancellation) is [_, ..] volumes
+            ? await planner.PlanAsync(new(volumes, choice) { IsExact = Volumes.Count > 0, IsRollback = true }, cancellation)
+            : throw new CommandException($"that release of {project} writes to no volume with backups of its own. Leave out --with-data");
     }
 
     private async Task<DataRollbackResult> ApplyAsync(
         DeployPlan plan, IReadOnlyList<RestorePlan> restores, string? snapshot, Release? former, CancellationToken cancellation)
     {
         var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
-        var (target, pause) = (plan.Restores!.Number, new RollbackPause(context, plan, users, snapshot));
+        var (target, pause) = (plan.Restores!.Number, new RollbackPause(context, plan, users, snapshot, Volumes));
         var restore = new VolumeRestore(context) { Rollback = pause };
         var wayBack = $"To find the kept copy from before the first attempt: skep volume snapshots {restores[0].Place.Group.Volume}";
-        var retry = RollbackStop.Command(project, target, snapshot);
+        var retry = RollbackStop.Command(project, target, snapshot, Volumes);
         RestoreResult? result = null;
         try
         {
             result = await restore.RunAsync(restores, cancellation);
             if (!pause.IsRepeated && former is not null && result.Kept.Values.Distinct().ToList() is [var kept])
-                wayBack = $"To return to both the former data and release: {RollbackStop.Command(project, former.Number, kept)}";
+                wayBack = $"To return to both the former data and release: {RollbackStop.Command(project, former.Number, kept, Volumes)}";
             if (result.Kept.Count > 0)
                 context.Report(wayBack);
             // The routes were down for the restore. And once the release serves, an undo would take back what users write.

@@ -13,9 +13,9 @@ internal sealed class ProjectJobs(VolumeContext context)
     public IReadOnlyList<string> Due => [.. _marked.Select(job => job.Spec.Name).Distinct()];
 
     /// <summary>Marks the jobs that services wait for, in the projects of these services.</summary>
-    /// <param name="releaseOf">Finds the release that the new data is from; null if that is not known.</param>
+    /// <param name="releaseOf">See <see cref="RestorePlan.DataReleaseOf"/>; null if that is not known.</param>
     public async Task MakeDueAsync(
-        IEnumerable<Types.Service> users, Func<ReleaseHistory, Release?> releaseOf, CancellationToken cancellation)
+        IEnumerable<Types.Service> users, Func<ReleaseHistory, int?> releaseOf, CancellationToken cancellation)
     {
         foreach (var project in users.Select(user => user.Spec.Stack()).OfType<string>().Distinct())
         {
@@ -24,7 +24,7 @@ internal sealed class ProjectJobs(VolumeContext context)
                 .Where(job => history.All.Any(release => release.Content?.Awaits(job.Spec.Name.Split('@')[0]) == true));
             foreach (var job in await EndedAsync(awaited, cancellation))
             {
-                await MarkAsync(job, releaseOf(history) is { } release ? history.OriginOf(release) : 0, cancellation);
+                await MarkAsync(job, releaseOf(history) ?? 0, cancellation);
                 _marked.Add(job);
             }
         }

@@ -15,6 +15,9 @@ public abstract record RestoreSource
     {
         private const int BlockSize = 4096;
 
+        /// <summary>All snapshots of its volume, the oldest first.</summary>
+        internal IReadOnlyList<Snapshot> History { get; init; } = [];
+
         /// <summary>Holes make it less than the files' sizes, and so may excluded folders.</summary>
         internal override long Allocated => Math.Min(Snapshot.Tags.Allocated ?? long.MaxValue, (Snapshot.Size ?? 0) + (Snapshot.Files * BlockSize));
 
@@ -43,6 +46,9 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
 {
     public IReadOnlyList<string> Notes { get; init; } = [];
 
+    /// <summary>Reasons to think that the data is not what the user expects.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The moment that the oldest snapshot shows; null if none is restored.</summary>
     public DateTimeOffset? Time => Sources.Values.OfType<RestoreSource.Backup>().Min(source => (DateTimeOffset?)source.Snapshot.Time);
 
@@ -70,6 +76,13 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
             ? ReleaseTag.Find(oldest.Snapshot, history)
             : null;
 
+    /// <summary>The number of the newest release whose code or migrations the data has seen; 0 if that is not known.</summary>
+    internal static int DataReleaseOf(IEnumerable<RestorePlan> plans, ReleaseHistory history) =>
+        ReleaseOf(plans, history) is not { } release ? 0
+        : plans.SelectMany(plan => plan.Sources.Values).OfType<RestoreSource.Backup>()
+            .SelectMany(source => source.Snapshot.Tags.Contents?.Migrations ?? [], (_, migration) => migration.Release)
+            .Append(history.OriginOf(release)).Max();
+
     /// <summary>Has the services run on the data that the node has.</summary>
     public static RestorePlan InPlace(MovePlan place) => new(place, new Dictionary<string, RestoreSource>());
 
@@ -86,9 +99,13 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     public IEnumerable<string> Lines(DateTimeOffset now)
     {
         var (from, to) = (Place.From.Description.Hostname, Place.To.Description.Hostname);
-        var excluding = Time is null ? [] : BackupPolicy.Of(Place.Users).Where(one => one.Policy.Exclude.Count > 0);
+        // Of a snapshot from before 0.5.0, the present policy is all that is known.
+        var isUndescribed = Sources.Values.Any(source => source is RestoreSource.Backup { Snapshot.Tags.Contents: null });
+        var excluding = isUndescribed ? BackupPolicy.Of(Place.Users).Where(one => one.Policy.Exclude.Count > 0) : [];
         foreach (var note in Place.Notes.Concat(Notes))
             yield return $"note: {note}";
+        foreach (var warning in Warnings)
+            yield return $"warning: {warning}";
         foreach (var (service, policy) in excluding)
         {
             yield return $"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups. "

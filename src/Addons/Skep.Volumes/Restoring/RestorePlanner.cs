@@ -1,3 +1,4 @@
+using Skep.Stacks.Records;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Importing;
 using Skep.Volumes.Moving;
@@ -5,23 +6,6 @@ using Skep.Volumes.Saving;
 using Skep.Volumes.Storage;
 
 namespace Skep.Volumes.Restoring;
-
-/// <summary>What the user asks to restore.</summary>
-public sealed record RestoreRequest(IReadOnlyList<string> Volumes, SnapshotChoice Choice)
-{
-    /// <summary>The name or ID of the node that gets the data; null for where it is.</summary>
-    public string? Node { get; init; }
-
-    /// <summary>A volume that gets the data of the only one named, which stays as it is.</summary>
-    public string? As { get; init; }
-
-    /// <summary>Whether it fails if a volume that is used together with the named ones has no backup.</summary>
-    public bool NeedsAll { get; init; }
-
-    /// <summary>The volumes that get other data. Those that are shared, or may be, must be named.</summary>
-    internal IEnumerable<string> TargetsIn(MovePlan place) =>
-        place.Names.Where(volume => place.Group.StorageOf(volume) == StorageKind.Local || Volumes.Contains(volume));
-}
 
 /// <summary>Finds the snapshots or kept copies of a restore, from the node that will need them. It changes nothing.</summary>
 public sealed class RestorePlanner(VolumeContext context)
@@ -34,46 +18,64 @@ public sealed class RestorePlanner(VolumeContext context)
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var places = PlacesOf(request, map);
         string SourceOf(string volume) => request.As is null ? volume : request.Volumes[0];
-        foreach (var volume in places.SelectMany(place => place.Names.Except(request.TargetsIn(place))))
-            context.Report($"note: other nodes may use {volume}, so it is restored only if you name it");
+        foreach (var reason in places.SelectMany(place => place.Names, (place, volume) => request.WhyLeftOut(volume, place))
+            .OfType<string>())
+            context.Report($"note: {reason}, so it is restored only if you name it");
         return KeptCopy.IsName(request.Choice.Id)
             ? await FromKeptAsync(places, SourceOf, request, cancellation)
             : await FromBackupsAsync(places, SourceOf, request, cancellation);
     }
 
-    /// <summary>The volumes of a project that have backups. If it is not deployed, those that are named like its volumes.</summary>
+    /// <summary>The volumes of a project that have backups. If it is not deployed, those that it owned last.</summary>
     /// <exception cref="CommandException">There is none.</exception>
     public async Task<IReadOnlyList<string>> VolumesOfAsync(string project, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var saved = await SavedAsync(map, cancellation);
-        var used = map.VolumesOf(project);
-        foreach (var volume in used.Except(saved))
-            context.Report($"note: {volume} has no backups");
-        bool IsUnused(string volume) => volume.StartsWith($"{project}_", StringComparison.Ordinal)
-            && VolumeUse.Together(volume, map.Services).Count == 0;
-        List<string> volumes = [.. (used.Count > 0 ? used.Where(saved.Contains) : saved.Where(IsUnused)).Order(StringComparer.Ordinal)];
+        var (used, owners) = (map.MountedBy(project), map.Owners);
+        bool IsOwn(string volume) => owners.Of(volume) == project;
+        foreach (var volume in used.Where(volume => !IsOwn(volume) || !saved.Contains(volume)))
+        {
+            context.Report(IsOwn(volume) ? $"note: {volume} has no backups"
+                : $"note: {volume} {VolumeOwners.Describe(owners.Of(volume))}, so it is restored only if you name it");
+        }
+        bool WasOwn(string volume) => owners.Of(volume) is { } owner ? owner == project
+            : volume.StartsWith($"{project}_", StringComparison.Ordinal) && !owners.IsUsed(volume);
+        List<string> volumes = [.. (used.Count > 0 ? used.Intersect(saved).Where(IsOwn) : saved.Where(WasOwn)).Order(StringComparer.Ordinal)];
         return volumes.Count > 0 ? volumes
             : throw new CommandException($"no volume of a project {project} has backups in this cluster. "
                 + $"For those of another cluster, name each volume: skep volume restore {project}_data");
     }
 
     /// <summary>Those of a release's volumes that a rollback can restore. Their services may have been removed since.</summary>
-    internal async Task<IReadOnlyList<string>> RestorableAsync(string project, IEnumerable<string> written, CancellationToken cancellation)
+    /// <param name="named">Those that the user has chosen; empty for all that the project owns.</param>
+    /// <exception cref="CommandException">A named one cannot be restored.</exception>
+    internal async Task<IReadOnlyList<string>> RestorableAsync(
+        string project, IReadOnlySet<string> written, IReadOnlyList<string> named, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
-        var (saved, used, volumes) = (await SavedAsync(map, cancellation), map.VolumesOf(project), new List<string>());
-        foreach (var volume in written.Intersect([.. used, .. saved, .. map.Records.Keys]).Order(StringComparer.Ordinal))
+        var (saved, used, owners) = (await SavedAsync(map, cancellation), map.MountedBy(project), map.Owners);
+        string? ObstacleOf(string volume) =>
+            !written.Contains(volume) && !used.Contains(volume) ? $"is no volume of {project}"
+            : !saved.Contains(volume) ? "has no backups"
+            : !used.Contains(volume) && owners.IsUsed(volume) ? "is used by another project now"
+            : !used.Contains(volume) && map.NodeOf(volume)?.TakesTasks() != true ? "is on no active node"
+            : null;
+        if (named.FirstOrDefault(volume => ObstacleOf(volume) is not null) is { } wrong)
+            throw new CommandException($"{wrong} {ObstacleOf(wrong)}, and cannot be restored. See: skep volume ls");
+
+        var volumes = named.Distinct().ToList();
+        foreach (var volume in written.Intersect([.. used, .. saved, .. map.Records.Keys]).Except(named).Order(StringComparer.Ordinal))
         {
-            var obstacle = !saved.Contains(volume) ? "has no backups"
-                : used.Contains(volume) ? null
-                : VolumeUse.Together(volume, map.Services).Count > 0 ? "is used by another project now"
-                : map.NodeOf(volume)?.TakesTasks() != true ? "is on no active node"
-                : null;
-            if (obstacle is null)
-                volumes.Add(volume);
-            else
+            var owner = owners.Of(volume) ?? (owners.IsUsed(volume) ? null : project);
+            if (ObstacleOf(volume) is { } obstacle)
                 context.Report($"note: {volume} {obstacle}, and is not restored");
+            else if (owner != project)
+                context.Report($"note: {volume} {VolumeOwners.Describe(owner)}, so it is restored only if you name it with --volume");
+            else if (named.Count > 0)
+                context.Report($"note: {volume} is not named, and stays as it is");
+            else
+                volumes.Add(volume);
         }
         return volumes;
     }
@@ -97,6 +99,14 @@ public sealed class RestorePlanner(VolumeContext context)
             ImportPlan.CheckName(volume);
             var isNew = !map.Records.ContainsKey(volume) && VolumeUse.Together(volume, map.Services).Count == 0;
             places.Add(map.Plan(volume, request.Node ?? (isNew ? only : null), isSaved: true));
+        }
+        foreach (var place in places.Where(place => !place.Stays))
+        {
+            if (place.Group.OnNode.FirstOrDefault(volume => request.IsForeign(volume, place)) is not { } foreign)
+                continue;
+            throw new CommandException($"{foreign} {VolumeOwners.Describe(map.Owners.Of(foreign))}, and must be on the node of "
+                + $"{place.Group.Volume}. Move both first, and then restore without --to: "
+                + $"skep volume move {place.Group.Volume} {place.To.Description.Hostname}");
         }
         var moved = places.Where(place => !place.Stays).SelectMany(place => place.Users).ToList();
         if (places.Find(place => place.Stays && place.Users.Intersect(moved).Any()) is { } shared)
@@ -174,21 +184,32 @@ public sealed class RestorePlanner(VolumeContext context)
             var chosen = Choose(request.Choice, groups.Where(group => group.Count > 0), repositories);
             foreach (var volume in repositories.Keys)
                 chosen[volume] = await browsers[volume].MeasureAsync(volume, chosen[volume], cancellation);
-            return [.. places.Select(PlanOf).Where(plan => plan.Sources.Count > 0)];
+            var present = request.As is null ? await PresentSizes.ReadAsync(context, places, cancellation) : [];
+            var plans = new List<RestorePlan>();
+            foreach (var place in places.Where(place => SourcesOf(place).Any(chosen.ContainsKey)))
+                plans.Add(PlanOf(place, request.IsRollback ? null : await RunningReleaseAsync(place, cancellation)));
+            return plans;
 
-            RestorePlan PlanOf(MovePlan place)
+            RestorePlan PlanOf(MovePlan place, int? release)
             {
-                var (sources, notes) = (new Dictionary<string, RestoreSource>(), new List<string>());
+                var (sources, notes, warnings) = (new Dictionary<string, RestoreSource>(), new List<string>(), new List<string?>());
+                var isExcluding = BackupPolicy.Of(place.Users).Any(one => one.Policy.Exclude.Count > 0);
                 foreach (var target in place.Names.Where(name => chosen.ContainsKey(sourceOf(name))))
                 {
                     var volume = sourceOf(target);
                     var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
-                    sources[target] = new RestoreSource.Backup(location, snapshot);
-                    notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot));
+                    var checks = new ContentChecks(volume, snapshot);
+                    if (checks.Refusal(place, chosen.Keys) is { } refusal)
+                        throw new CommandException(refusal);
+                    sources[target] = new RestoreSource.Backup(location, snapshot) { History = repository.Snapshots };
+                    notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot).Concat(checks.Notes(chosen.Keys)));
+                    warnings.Add(checks.SizeWarning(present.TryGetValue(volume, out var bytes) ? bytes
+                        : request.As is null ? repository.Newest?.Tags.Bytes : null, isExcluding));
+                    warnings.Add(release is null ? null : checks.MigrationWarning(release.Value, repository.Snapshots));
                 }
                 if (chosen.Values.DistinctBy(snapshot => snapshot.Time).Count() > 1)
                     notes.Add("the backups of these volumes are from different times, so their data may not match");
-                return new(place, sources) { Notes = notes };
+                return new(place, sources) { Notes = notes, Warnings = [.. warnings.OfType<string>()] };
             }
         }
         finally
@@ -197,6 +218,13 @@ public sealed class RestorePlanner(VolumeContext context)
                 await browser.DisposeAsync();
         }
     }
+
+    /// <returns>The number of the deployment whose code the services run; null if that is not known.</returns>
+    private async Task<int?> RunningReleaseAsync(MovePlan place, CancellationToken cancellation) =>
+        place is { Users.Count: > 0, Project: { } project }
+        && await new ReleaseStore(context.Api).OfStackAsync(project, cancellation) is { Current: { } current } history
+            ? history.OriginOf(current)
+            : null;
 
     /// <summary>Volumes that are used together come from one moment, even if not all groups have a common one.</summary>
     private static Dictionary<string, Snapshot> Choose(

@@ -121,6 +121,10 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
             var isUnchanged = !_replaced.Contains(volume) && record?.Sources is [.., var last] && last == directory;
             if (record is not null && !isUnchanged)
                 await record.AddSourceAsync(context.Api, directory, hasDiverged: !_continued.Contains(volume), CancellationToken.None);
+            // Of other data, only the project's whole history tells what may have run on it.
+            var migrations = own is null ? null : Migration.FormatRestored(own.Snapshot, context.Now);
+            if (record is not null && !isUnchanged && migrations != record.Labels.GetValueOrDefault(VolumeLabels.Migrations))
+                await record.NoteAsync(context.Api, CancellationToken.None, (VolumeLabels.Migrations, migrations));
         }
     }
 

@@ -6,7 +6,9 @@ namespace Skep.Volumes.Restoring;
 
 /// <summary>Stops the services that a rollback with data changes, or whose data it replaces. The release starts them again.</summary>
 /// <param name="users">The names of the services that mount the data.</param>
-internal sealed class RollbackPause(VolumeContext context, DeployPlan plan, IReadOnlySet<string> users, string? snapshot)
+/// <param name="volumes">Those that the user has named.</param>
+internal sealed class RollbackPause(
+    VolumeContext context, DeployPlan plan, IReadOnlySet<string> users, string? snapshot, IReadOnlyList<string> volumes)
 {
     private readonly List<Types.Service> _services =
     [
@@ -26,7 +28,8 @@ internal sealed class RollbackPause(VolumeContext context, DeployPlan plan, IRea
             await context.Api.Services.UpdateAsync(service.Spec.Name, spec =>
             {
                 var replicas = spec.AwaitedRollback()?.Replicas ?? spec.Replicas() ?? 0;
-                (spec.Labels ??= [])[VolumeLabels.DataRollback] = $"{new RollbackStop(plan.Restores!.Number, replicas, snapshot ?? "")}";
+                var stop = new RollbackStop(plan.Restores!.Number, replicas, snapshot ?? "") { Volumes = string.Join(',', volumes) };
+                (spec.Labels ??= [])[VolumeLabels.DataRollback] = $"{stop}";
                 spec.Mode.Replicated?.Replicas = 0;
             }, CancellationToken.None);
         }

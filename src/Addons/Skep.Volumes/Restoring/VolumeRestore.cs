@@ -1,3 +1,4 @@
+using Skep.Planning.Specs;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 
@@ -60,9 +61,12 @@ public sealed class VolumeRestore(VolumeContext context)
         catch (CommandException) when (command.Phase > VolumePhase.Checking)
         {
             var volumes = string.Join(", ", plans.Select(plan => plan.Place.VolumeNames));
-            context.Report(command.Phase >= VolumePhase.Swapping
-                ? $"The data of {volumes} may already be replaced. To find the former data: skep volume ls"
-                : $"This command has not changed the data of {volumes}. To retry, run it again with the same options");
+            if (command.Phase < VolumePhase.Starting)
+            {
+                context.Report(command.Phase == VolumePhase.Swapping
+                    ? $"The data of {volumes} may already be replaced. To find the former data: skep volume ls"
+                    : $"This command has not changed the data of {volumes}. To retry, run it again with the same options");
+            }
             throw;
         }
         finally
@@ -128,13 +132,25 @@ public sealed class VolumeRestore(VolumeContext context)
         }
         catch (Exception e) when (command.IsFailure(e))
         {
-            throw await command.UndoAsync(e);
+            var error = await command.UndoAsync(e);
+            throw command.Phase < VolumePhase.Starting ? error
+                : new CommandException($"{error.Message.TrimEnd('.')}. {NewDataText(runs)}") { Details = error.Details };
         }
         finally
         {
             foreach (var run in runs)
                 await run.FinishAsync(isInterrupted: cancellation.IsCancellationRequested);
         }
+    }
+
+    /// <summary>For a command that ends early, after its point of no return.</summary>
+    private static string NewDataText(List<RestoreRun> runs)
+    {
+        var states = runs.Select(run => run.Plan).Select(plan => $"{plan.Place.VolumeNames} now has " + (plan.Time is { } time
+            ? $"the restored data of {Saving.Snapshot.Format(time)}, without later writes"
+            : $"the chosen copy on {plan.Place.To.Description.Hostname}"));
+        var back = string.Join("; ", runs.Select(run => run.ReturnCommand).OfType<string>());
+        return string.Join(". ", back.Length == 0 ? states : states.Append($"To return to the former data: {back}"));
     }
 
     private static async Task CheckAsync(List<RestoreRun> runs, bool replaces, CancellationToken cancellation)
@@ -151,9 +167,11 @@ public sealed class VolumeRestore(VolumeContext context)
     /// <summary>This comes before the swap, because a needless run does less harm than a missed one.</summary>
     private async Task MarkJobsAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
     {
-        await _jobs.HoldAsync(plans.Where(plan => !plan.Place.Stays).SelectMany(plan => plan.Place.Users), cancellation);
-        var users = plans.Where(plan => plan.ReplacesData).SelectMany(plan => plan.Place.Users);
-        await _jobs.MakeDueAsync(users, history => RestorePlan.ReleaseOf(plans, history), cancellation);
+        // Another project that reads the data has no migrations for it.
+        var users = plans.Where(plan => plan.ReplacesData).Select(plan => plan.Place)
+            .SelectMany(place => place.Users.Where(user =>
+                user.Spec.Stack() == place.Project || place.Group.MountsOf(user).Any(mount => !mount.ReadOnly)));
+        await _jobs.MakeDueAsync(users, history => RestorePlan.DataReleaseOf(plans, history), cancellation);
     }
 
     private async Task SwapAsync(List<RestoreRun> runs)

@@ -55,6 +55,12 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
             .Select(secret => new BackupRecord(secret.ID, secret.CreatedAt?.ToDateTimeOffset() ?? default, secret.Spec.Labels!)).ToDictionary(record => record.Volume);
     }
 
+    /// <summary>By volume. Moves need them too, so records of a newer format are read as far as this version can.</summary>
+    internal static async Task<Dictionary<string, string>> OwnersAsync(DockerApi api, CancellationToken cancellation) =>
+        (await api.Secrets.ListAsync(cancellation, Filter.Label(VolumeLabels.Backup))).Select(secret => secret.Spec)
+            .Where(spec => spec.Labels!.ContainsKey(VolumeLabels.Owner) && spec.Name == NameOf(spec.Labels[VolumeLabels.Backup]))
+            .ToDictionary(spec => spec.Labels![VolumeLabels.Backup], spec => spec.Labels![VolumeLabels.Owner]);
+
     /// <summary>See <see cref="BackupLocation.EnsureRecordAsync"/>.</summary>
     internal static async Task<BackupRecord> CreateAsync(
         DockerApi api, string volume, string place, string settings, BackupRecord? former, string? origin, CancellationToken cancellation)
@@ -64,8 +70,10 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
             : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = place };
         if (former?.State is { Saved: not null } state && state.Repository != place)
             labels[VolumeLabels.Relocated] = "true";
-        var retention = former?.Labels.GetValueOrDefault(VolumeLabels.Retention);
-        Set(labels, [(VolumeLabels.Origin, origin), (VolumeLabels.Retention, retention)]);
+        Set(labels, [(VolumeLabels.Origin, origin)]);
+        // These are facts about the volume, whatever its storage.
+        foreach (var label in (string[])[VolumeLabels.Retention, VolumeLabels.Owner, VolumeLabels.Migrations])
+            Set(labels, [(label, former?.Labels.GetValueOrDefault(label))]);
         var data = Encoding.UTF8.GetBytes(settings);
         // A secret cannot be changed, and an interruption must not lose its password.
         var spare = origin is null ? (await FindSpareAsync(api, volume, cancellation))?.SecretID : null;
@@ -98,6 +106,12 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
             // Its advice was about other data.
             (VolumeLabels.Failure, null),
             (VolumeLabels.Diverged, hasDiverged || HasDiverged ? "true" : null));
+
+    /// <summary>With verify: never, no later test would end the alarm of one that has failed.</summary>
+    internal Task EndUnwantedTestAsync(DockerApi api, IEnumerable<Types.Service> users, CancellationToken cancellation) =>
+        State.VerifyFailure is not null && users.Any(user => VolumeLabels.ForbidsRestoreTests(user.Spec.Labels))
+            ? NoteAsync(api, cancellation, (VolumeLabels.VerifyFailure, null))
+            : Task.CompletedTask;
 
     /// <param name="notes">Labels; one without a value is removed.</param>
     internal Task NoteAsync(DockerApi api, CancellationToken cancellation, params (string Label, object? Value)[] notes) =>

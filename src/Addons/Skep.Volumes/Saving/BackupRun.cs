@@ -41,6 +41,8 @@ internal sealed class BackupRun(
 
     private string Node => plan.From.Description.Hostname;
 
+    private VolumeOwners Owners => plan.Group.Owners;
+
     private IEnumerable<(Types.Service Service, BackupPolicy Policy)> Running =>
         _policies.Where(one => plan.Services.Any(service => service.Service.ID == one.Service.ID && service.Replicas > 0));
 
@@ -85,7 +87,10 @@ internal sealed class BackupRun(
     {
         _helper = helper;
         foreach (var record in records)
-            await new VolumeRetention(record, _policies).RememberAsync(context.Api, cancellation);
+        {
+            await new VolumeRetention(record, _policies, Owners).RememberAsync(context.Api, cancellation);
+            await record.EndUnwantedTestAsync(context.Api, plan.Users, cancellation);
+        }
         CheckPlace(plan);
         if (!isForced && plan.Records.Values.Select(DoubtText.OfFirstStart).OfType<DoubtText>().FirstOrDefault() is { } failed)
             throw new CommandException($"{failed}");
@@ -155,16 +160,23 @@ internal sealed class BackupRun(
     public Task CopyLastChangesAsync(CancellationToken cancellation) =>
         _helper!.AskAsync(new Stage(IsLast: true), cancellation, "copying the last changes");
 
-    public async Task UploadAsync(DateTimeOffset time, CancellationToken cancellation)
+    /// <param name="saved">All volumes that are saved at this moment.</param>
+    public async Task UploadAsync(DateTimeOffset time, IReadOnlyList<string> saved, CancellationToken cancellation)
     {
-        var excluded = _policies.SelectMany(one => one.Policy.ExcludedOf(one.Service)).ToList();
-        if (plan.Writer?.Spec.Stack() is { } project)
+        if (plan.Project is { } project)
             _releases = await new ReleaseStore(context.Api).OfStackAsync(project, cancellation);
         foreach (var volume in _volumes)
         {
             var name = volume.Record.Volume;
+            var excluded = _policies.Where(one => Owners.FollowsPolicyOf(name, one.Service))
+                .SelectMany(one => one.Policy.ExcludedOf(one.Service)).Where(path => path.Split('/')[0] == name).Distinct().ToList();
             var tags = volume.TagsFor(_disk.Of(name)) with
             {
+                Owner = Owners.Of(name),
+                Contents = new(
+                    excluded.ConvertAll(path => $"/{path[name.Length..].TrimStart('/')}"),
+                    [.. plan.LockedNames.Intersect(saved).Where(other => other != name)],
+                    Migration.Of(_releases, volume.Record.Labels.GetValueOrDefault(VolumeLabels.Migrations))),
                 Generation = _generations.TryGetValue(name, out var generation) ? generation : null,
                 Release = ReleaseTag.Of(_releases),
                 Retention = RetentionOf(volume).Tag,
@@ -218,7 +230,7 @@ internal sealed class BackupRun(
         return _result;
     }
 
-    private VolumeRetention RetentionOf(BackupIdentity volume) => new(volume.Record, _policies)
+    private VolumeRetention RetentionOf(BackupIdentity volume) => new(volume.Record, _policies, Owners)
     {
         InStorage = volume.Repository.Newest?.Tags.Retention,
         Deployed = _releases.All.LastOrDefault(release => release is { Outcome: Release.Succeeded, Action: Release.Deploy })
@@ -230,14 +242,19 @@ internal sealed class BackupRun(
     {
         var (record, state) = (volume.Record, volume.Record.State);
         var retention = RetentionOf(volume);
-        if (retention.IsUnknown && plan.Users.Count > 0 && volume.Repository.Snapshots.Count > 0)
+        if (retention.HasUnclearOwner)
+        {
+            context.Report($"note: {record.Volume} has no clear owner, so all its snapshots are kept. "
+                + "Let one project write to it and declare it, and the others mount it as external");
+        }
+        else if (retention.IsUnknown && plan.Users.Count > 0 && volume.Repository.Snapshots.Count > 0)
         {
             context.Report($"note: {record.Volume} has no retention, so all its snapshots are kept. "
                 + "To set one, give its service x-backup: {schedule: never, keep: 7}");
         }
         var expired = retention.Counts is not { } counts ? []
             : Retention.Expired(volume.Repository.Snapshots, _result.Snapshots[record.Volume], counts,
-                state.VerifyFailure is null ? null : state.Verified);
+                state.VerifyFailure is null ? null : state.Verified).Where(retention.Covers).ToList();
         var prunes = expired.Count > 0 && !(context.Now - state.Pruned < PruneInterval);
         BackupFailure? failure = null;
         try

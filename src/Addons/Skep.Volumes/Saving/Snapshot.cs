@@ -82,6 +82,12 @@ public sealed record SnapshotTags
     /// <summary>Null if the services stated none.</summary>
     public StatedRetention? Retention { get; init; }
 
+    /// <summary>The project that owned the volume; null if that was unclear, and before 0.5.0.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Null before 0.5.0.</summary>
+    public SnapshotContents? Contents { get; init; }
+
     /// <summary>Whether some files could not be read. It can still be restored by its ID.</summary>
     public bool IsIncomplete { get; init; }
 
@@ -105,6 +111,8 @@ public sealed record SnapshotTags
                 ? new(project, (int)number, time)
                 : null,
             Retention = (Text("keep"), Number("keep-since")) is ({ } keep, { } since) ? new(keep.Replace('+', ' '), since) : null,
+            Owner = Text("owner"),
+            Contents = SnapshotContents.Parse(Text),
             IsIncomplete = tags.Contains(Incomplete),
             IsUnsafe = tags.Contains(Unsafe),
         };
@@ -117,9 +125,10 @@ public sealed record SnapshotTags
             $"cluster={Cluster}", $"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}",
             $"volume-id={VolumeId}", $"generation={Generation}",
             $"project={Release?.Project}", $"release={Release?.Number}", $"released={Release?.Time}",
-            $"keep={Retention?.Keep.Replace(' ', '+')}", $"keep-since={Retention?.Since}",
+            $"keep={Retention?.Keep.Replace(' ', '+')}", $"keep-since={Retention?.Since}", $"owner={Owner}",
         ];
         // restic splits tags at commas, and a deployer writes some of these values.
-        return tags.Select(FormattableString.Invariant).Where(tag => !tag.EndsWith('=') && !tag.Contains(',', StringComparison.Ordinal));
+        return tags.Select(FormattableString.Invariant).Concat(Contents?.ToTags() ?? [])
+            .Where(tag => !tag.EndsWith('=') && !tag.Contains(',', StringComparison.Ordinal));
     }
 }

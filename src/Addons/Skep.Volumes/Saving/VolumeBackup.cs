@@ -65,7 +65,7 @@ public sealed class VolumeBackup(VolumeContext context)
 
     /// <summary>The jobs of each project, which are backed up at one moment.</summary>
     public static IEnumerable<IReadOnlyList<BackupJob>> ByProject(IEnumerable<BackupJob> jobs) => jobs
-        .GroupBy(job => job.Plan.Users is [var user, ..] && user.Spec.Stack() is { Length: > 0 } stack
+        .GroupBy(job => job.Plan.Project is { Length: > 0 } stack
             ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
         .Select(project => (IReadOnlyList<BackupJob>)[.. project]);
 
@@ -125,7 +125,8 @@ public sealed class VolumeBackup(VolumeContext context)
         var (time, pause) = (context.Now, default(PauseResult));
         var ready = Healthy().ToList();
         Task? uploading = null;
-        Task UploadAsync() => uploading ??= EachAsync(ready.Where(run => run.Error is null), run => run.UploadAsync(time, cancellation));
+        Task UploadAsync() => uploading ??= EachAsync(ready.Where(run => run.Error is null),
+            run => run.UploadAsync(time, [.. ready.SelectMany(other => other.Plan.Names)], cancellation));
         if (ready.FindAll(run => run.Stops) is [_, ..] stopping)
         {
             try

@@ -11,23 +11,29 @@ public sealed record StatedRetention(string Keep, long Since);
 internal sealed class VolumeRetention
 {
     private readonly BackupRecord _record;
+    private readonly string? _owner;
     private readonly List<BackupPolicy> _all;
     private readonly List<BackupPolicy> _own;
 
-    /// <param name="policies">Those of the services that are backed up together with the volume.</param>
-    public VolumeRetention(BackupRecord record, IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> policies)
+    /// <param name="policies">Those of the services that are backed up together with the volume. Only its owner's count.</param>
+    public VolumeRetention(BackupRecord record, IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> policies, VolumeOwners owners)
     {
-        _record = record;
-        _all = [.. policies.Select(one => one.Policy)];
-        _own = [.. policies.Where(one => VolumeUse.Volumes(one.Service).Any(mount => mount.Source == record.Volume))
+        (_record, _owner) = (record, owners.Of(record.Volume));
+        HasUnclearOwner = _owner is null && owners.IsUsed(record.Volume);
+        var counted = policies.Where(one => VolumeOwners.ProjectOf(one.Service) == _owner).ToList();
+        _all = [.. counted.Select(one => one.Policy)];
+        _own = [.. counted.Where(one => VolumeUse.Volumes(one.Service).Any(mount => mount.Source == record.Volume))
             .Select(one => one.Policy)];
     }
+
+    /// <summary>Then nothing is removed.</summary>
+    public bool HasUnclearOwner { get; }
 
     /// <summary>Whether the volume has no policy, and none is remembered. Then nothing is removed.</summary>
     public bool IsUnknown => _own.Count == 0 && Remembered is null;
 
-    /// <summary>By period; null if no snapshot is removed. The policies of other volumes can only add to them.</summary>
-    public Dictionary<string, int>? Counts => IsUnknown ? null
+    /// <summary>By period; null if no snapshot is removed. The policies of the owner's other volumes can only add to them.</summary>
+    public Dictionary<string, int>? Counts => IsUnknown || HasUnclearOwner ? null
         : BackupPolicy.Kept(_all.Concat(
             new[] { IsStated ? null : Remembered, Later?.Keep }.OfType<string>().Select(BackupPolicy.ParseRetention)));
 
@@ -48,10 +54,16 @@ internal sealed class VolumeRetention
 
     private string? Remembered => _record.Labels.GetValueOrDefault(VolumeLabels.Retention);
 
-    /// <summary>Writes the retention that the volume's services state into its record.</summary>
+    /// <summary>A former owner may only be down for a while, so its snapshots are not the next one's to remove.</summary>
+    public bool Covers(Snapshot snapshot) => _owner is null || (snapshot.Tags.Owner is { } owner
+        ? owner == _owner
+        : snapshot.Tags.Release is not { } release || release.Project == _owner.Split('@')[0]);
+
+    /// <summary>Writes the owner, and the retention that its services state, into the volume's record.</summary>
     public async Task RememberAsync(DockerApi api, CancellationToken cancellation)
     {
-        if (IsStated && BackupPolicy.FormatRetention(_own) is var stated && stated != Remembered)
-            await _record.NoteAsync(api, cancellation, (VolumeLabels.Retention, stated));
+        var stated = IsStated ? BackupPolicy.FormatRetention(_own) : Remembered;
+        if (_owner is not null && (stated, _owner) != (Remembered, _record.Labels.GetValueOrDefault(VolumeLabels.Owner)))
+            await _record.NoteAsync(api, cancellation, (VolumeLabels.Retention, stated), (VolumeLabels.Owner, _owner));
     }
 }

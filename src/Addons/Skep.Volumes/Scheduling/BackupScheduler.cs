@@ -66,16 +66,17 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             await TryAsync(() => ended.Task);
         }
         var all = await _api.Services.ListAsync(cancellation);
+        var owners = new VolumeOwners(all, await BackupRecord.OwnersAsync(_api, cancellation));
         var wishes = all
             .Where(service => VolumeLabels.HasSchedule(service.Spec.Labels))
             .SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
-            .Where(use => !VolumeUse.IsTemplate(use.Source))
+            .Where(use => !VolumeUse.IsTemplate(use.Source) && owners.FollowsPolicyOf(use.Source, use.service))
             .ToLookup(use => use.Source, use => use.service);
         var records = await BackupRecord.ListAsync(_api, cancellation);
         var users = all.SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
             .ToLookup(use => use.Source, use => use.service);
         foreach (var record in records.Values)
-            await RememberRetentionAsync(record, [.. users[record.Volume]], cancellation);
+            await FollowPolicyAsync(record, [.. users[record.Volume]], owners, cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
             await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null), (VolumeLabels.Deadline, null));
 
@@ -152,12 +153,14 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         _runs.Add(new(jobs.SelectMany(job => job.Plan.Names).ToHashSet(), context.Clock.GetTimestamp(), work));
 
     /// <summary>A rollback may come before the next backup. An update in progress may still be undone.</summary>
-    private async Task RememberRetentionAsync(BackupRecord record, List<Types.Service> users, CancellationToken cancellation)
+    private async Task FollowPolicyAsync(BackupRecord record, List<Types.Service> users, VolumeOwners owners, CancellationToken cancellation)
     {
         try
         {
-            if (!users.Exists(IsChanging))
-                await new VolumeRetention(record, BackupPolicy.Of(users)).RememberAsync(_api, cancellation);
+            if (users.Exists(IsChanging))
+                return;
+            await new VolumeRetention(record, BackupPolicy.Of(users), owners).RememberAsync(_api, cancellation);
+            await record.EndUnwantedTestAsync(_api, users.Where(user => owners.FollowsPolicyOf(record.Volume, user)), cancellation);
         }
         catch (CommandException)
         {

@@ -59,6 +59,9 @@ public sealed record Release(string Project, int Number)
     /// <summary>Jobs that still ran when the next release began. They are servers, and a rollback starts them again.</summary>
     public IReadOnlyList<string> RunningJobs { get; init; } = [];
 
+    /// <summary>The jobs that it had not started when it failed. Of a killed deployment, that is not known.</summary>
+    public IReadOnlyList<string> SkippedJobs { get; init; } = [];
+
     /// <summary>For each server that it deployed, its name and <see cref="ContainerHash"/>, with a colon between them.</summary>
     public string Containers { get; init; } = "";
 
@@ -92,6 +95,7 @@ public sealed record Release(string Project, int Number)
             Commit = labels.Commit,
             Keep = labels.Keep > 0 ? labels.Keep : ReleaseHistory.DefaultKeep,
             RunningJobs = labels.RunningJobs,
+            SkippedJobs = labels.SkippedJobs,
             Containers = labels.Containers,
             Notes = labels.Notes,
             Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(labels.Project, data) : null,
@@ -117,6 +121,7 @@ public sealed record Release(string Project, int Number)
             (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
             (".notes", string.Join(' ', Notes)), (".removed", string.Join(' ', Removed)),
             (".doubt", Doubt == RecoveryDoubt.None ? "" : $"{Doubt}"), (".left", string.Join(' ', Left)),
+            (".skipped-jobs", string.Join(' ', SkippedJobs)),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

@@ -25,7 +25,7 @@ public static partial class PermissionTable
         (Impact.Reference, "skep.backup.", "schedule keep keep.* stop before after timeout exclude verify check"),
         (Impact.SystemState, "skep.backup.", "volume repository repository-id origin opened sources content retention"),
         (Impact.SystemState, "skep.backup.", "saved size size-drop away disk due deadline verified diverged pruned"),
-        (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure relocated"),
+        (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure relocated owner migrations"),
         (Impact.VolumeOperation, "skep.volume.", "pause restoring helper shared trial-of"),
 
         (Impact.Reference, "", "skep.ports skep.edge.redirect traefik.* caddy*"),

@@ -29,6 +29,11 @@ internal static class RollbackCommand
         };
         var (snapshot, image) = (new SnapshotOptions().Snapshot, VolumeOptions.Image());
         snapshot.Description = "With --with-data: restore this snapshot, and by default the release that it is from";
+        var volume = new Option<string[]>("--volume")
+        {
+            Description = "With --with-data: restore only this volume. Can be repeated (default: all that the project owns)",
+            HelpName = "name",
+        };
         var (release, projects) = (new ReleaseOptions(), new ProjectOptions());
         var command = new Command("rollback", """
             Restore an earlier successful release of a project, and wait until it is ready. Without --with-data, the data
@@ -38,7 +43,8 @@ internal static class RollbackCommand
               skep rollback
               skep rollback shop --to 12
               skep rollback shop --with-data
-            """) { name, to, withData, snapshot, image };
+              skep rollback shop --with-data --volume shop_db
+            """) { name, to, withData, snapshot, volume, image };
         foreach (var option in release.All)
             command.Add(option);
         projects.AddTo(command);
@@ -47,10 +53,12 @@ internal static class RollbackCommand
             var project = await projects.FindAsync(arguments, name, cancellation) ?? throw ProjectChoice.NoProject();
             var (context, number, options) = (arguments.Context(), arguments.GetValue(to), release.Of(arguments));
             var choice = arguments.GetValue(snapshot) is { } id ? new SnapshotChoice(id) : null;
+            var wanted = new RollbackData(choice, arguments.GetValue(volume) ?? [], arguments.GetValue(image));
             var (plan, data) = arguments.GetValue(withData)
-                ? await RollbackOperation.WithDataAsync(context, project, number, choice, arguments.GetValue(image), options, cancellation)
-                : choice is null ? (await RollbackOperation.RunAsync(context, project, number, options, cancellation), [])
-                : throw new CommandException("--snapshot needs --with-data");
+                ? await RollbackOperation.WithDataAsync(context, project, number, wanted, options, cancellation)
+                : wanted is { Choice: null, Volumes: [] }
+                    ? (await RollbackOperation.RunAsync(context, project, number, options, cancellation), [])
+                    : throw new CommandException($"{(choice is null ? "--volume" : "--snapshot")} needs --with-data");
             var json = PlanJson.Of(plan, listsUnchanged: false);
             if (data.Count > 0)
                 json["data"] = Json.Array(data.Select(VolumeJson.Of));

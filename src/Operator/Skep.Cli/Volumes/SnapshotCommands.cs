@@ -41,6 +41,14 @@ internal static class SnapshotCommands
                     ["protected"] = isProtected,
                     ["own"] = isOwn,
                     ["release"] = snapshot.Tags.Release?.Number,
+                    ["owner"] = snapshot.Tags.Owner,
+                    ["contents"] = snapshot.Tags.Contents is not { } contents ? null : new JsonObject
+                    {
+                        ["excluded"] = Json.Array(contents.Excluded),
+                        ["savedWith"] = Json.Array(contents.SavedWith),
+                        ["migrations"] = Json.Array(
+                            contents.Migrations.Select(migration => new JsonObject { ["job"] = migration.Job, ["release"] = migration.Release })),
+                    },
                 });
             }
             foreach (var copy in listing.Kept)

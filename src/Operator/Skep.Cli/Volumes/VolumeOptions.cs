@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Skep.Cli.Images;
 using Skep.Operations.Data;
 using Skep.Stacks.Engine;
@@ -56,10 +57,18 @@ internal sealed class VolumeOptions
             using var api = context.Connect();
             var session = new VolumeSession(context, api, Of(arguments));
             if (await session.CheckRoleAsync(IsForProjects, cancellation) && !IsReadOnly)
-                await session.ResumeInterruptedAsync(cancellation);
+                await session.ResumeInterruptedAsync(SubjectsOf(arguments), cancellation);
             await operation(arguments, session, cancellation);
             if (!IsReadOnly)
                 arguments.Finish(() => Json.Array(session.Results.Select(VolumeJson.Of)));
             session.ThrowIfFailed();
         });
+
+    /// <summary>The volumes and the project that a command line names.</summary>
+    private static List<string> SubjectsOf(ParseResult arguments) =>
+    [
+        .. arguments.CommandResult.Children
+            .Where(result => result is ArgumentResult { Argument.Name: "VOLUME" } or OptionResult { Option.Name: "--project" })
+            .SelectMany(result => result.Tokens, (_, token) => token.Value),
+    ];
 }

@@ -43,7 +43,7 @@ public sealed record BackupsRequest() : AddonRequest(Addon.Backups)
             Timeout = Timeout ?? DeployOptions.DefaultTimeout,
             IsDryRun = IsDryRun,
         });
-        await session.ResumeInterruptedAsync(cancellation);
+        await session.ResumeInterruptedAsync(subjects: [], cancellation);
         var scheduler = new SchedulerService(api);
         var storage = Storage is null ? null : await Storage.ReadAsync(context, api, cancellation);
         var former = await scheduler.StorageAsync(cancellation);

@@ -169,10 +169,16 @@ public static class VolumeBackups
         if (project is not null)
         {
             names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : [.. map.VolumesOf(project)];
+            var (mounted, owners) = (map.MountedBy(project), map.Owners);
+            if (mounted.Count == 0)
+            {
+                mounted = await ReleasedVolumesAsync(session, project, map, cancellation);
+                names = [.. mounted.Where(volume => (owners.Of(volume) ?? project) == project)];
+            }
+            foreach (var volume in mounted.Except(names))
+                session.Report($"note: {volume} {VolumeOwners.Describe(owners.Of(volume))}, so it is backed up only if you name it");
             if (names.Count == 0)
-                names = await ReleasedVolumesAsync(session, project, map, cancellation);
-            if (names.Count == 0)
-                throw new CommandException($"no service of a project {project} has a named volume. See: skep volume ls");
+                throw new CommandException($"no service of a project {project} has a named volume of its own. See: skep volume ls");
         }
         else if (names.Count == 0)
         {

@@ -89,7 +89,9 @@ public static class VolumeRestores
             ? place.Services.Where(service => service.Replicas > 0).Select(service => service.Name).ToList()
             : [];
         var cost = place.IsSourceLost && lost is not null
-            ? $"; {place.VolumeNames} lost at most the last {Quantities.Time(lost.Value.Ticks * TimeSpan.NanosecondsPerTick)}"
+            ? $"; {string.Join(", ", plan.Sources.Keys)} lost at most the last "
+                + Quantities.Time(lost.Value.Ticks * TimeSpan.NanosecondsPerTick)
+                + string.Concat(place.Names.Except(plan.Sources.Keys).Select(volume => $". {volume} was not restored"))
             : place.IsSourceLost
                 ? ""
                 : string.Create(CultureInfo.InvariantCulture, $", after {result.Away.TotalSeconds:0.0} s of downtime");

@@ -80,8 +80,9 @@ public sealed class VolumeSession
     }
 
     /// <summary>Starts the services that an interrupted operation has left stopped. A dry run does not.</summary>
-    public Task ResumeInterruptedAsync(CancellationToken cancellation) =>
-        EachAsync<PauseRecovery>(IsDryRun ? [] : [new(Context)], recovery => recovery.RunAsync(volumes: null, cancellation));
+    /// <param name="subjects">The volumes and projects that this operation names; empty for all.</param>
+    public Task ResumeInterruptedAsync(IReadOnlyCollection<string> subjects, CancellationToken cancellation) =>
+        EachAsync<PauseRecovery>(IsDryRun ? [] : [new(Context)], recovery => recovery.RunForAsync(subjects, cancellation));
 
     /// <summary>The operation goes on, and fails at its end.</summary>
     public void Fail(string reason) => _failures.Add(reason);

@@ -90,6 +90,7 @@ public static class DeployOperation
             await translator.CleanUpAsync(plan, cancellation);
             await proxy.ReportRoutesAsync(plan, cancellation);
             await new PublishedPorts(context, api).ReportAsync(plan, cancellation);
+            await FirstBackups.ReportAsync(context, api, plan, cancellation);
             printer.Report(FormattableString.Invariant(
                 $"Deployed {plan.Project} as release {plan.Number} in {context.Clock.GetElapsedTime(began).TotalSeconds:0} s"));
             return plan;

@@ -9,6 +9,12 @@ using Skep.Volumes.Restoring;
 
 namespace Skep.Operations.Deploy;
 
+/// <summary>The data that a rollback restores.</summary>
+/// <param name="Choice">Null for the last snapshot of the release.</param>
+/// <param name="Volumes">Empty for all that the project owns.</param>
+/// <param name="Image">That of the helpers; null for the system image.</param>
+public sealed record RollbackData(SnapshotChoice? Choice, IReadOnlyList<string> Volumes, string? Image);
+
 /// <summary>Deploys an earlier release of a project.</summary>
 public static class RollbackOperation
 {
@@ -52,21 +58,20 @@ public static class RollbackOperation
     }
 
     /// <summary>Also restores the project's volumes. See <see cref="DataRollback.RunAsync"/>.</summary>
-    /// <param name="image">That of the helpers; null for the system image.</param>
     public static async Task<(DeployPlan Plan, IReadOnlyList<VolumeResult> Data)> WithDataAsync(
-        OperationContext context, string project, int? release, SnapshotChoice? choice, string? image, DeployOptions options,
-        CancellationToken cancellation)
+        OperationContext context, string project, int? release, RollbackData data, DeployOptions options, CancellationToken cancellation)
     {
         using var api = context.Connect();
-        var session = new VolumeSession(context, api, new() { Image = image, Timeout = options.Timeout, IsDryRun = options.IsDryRun });
+        var session = new VolumeSession(context, api, new() { Image = data.Image, Timeout = options.Timeout, IsDryRun = options.IsDryRun });
         await session.CheckRoleAsync(isForProjects: false, cancellation);
-        await session.ResumeInterruptedAsync(cancellation);
+        await session.ResumeInterruptedAsync([project], cancellation);
         var notes = await NotesAsync(api, project, cancellation);
         var printer = new PlanPrinter(context) { MoreLines = plan => plan.IsEmpty ? [] : notes(plan) };
         var deploy = await ProjectContext.WithUserAsync(session.Context.Deploy with { Progress = printer }, cancellation);
         var volumes = session.Context with { Deploy = deploy };
         options = options with { Approve = (_, _) => Task.FromResult(context.Proceed(isDryRun: false)) };
-        var (done, restores, result) = await new DataRollback(volumes, project, options).RunAsync(release, choice, cancellation);
+        var rollback = new DataRollback(volumes, project, options) { Volumes = data.Volumes };
+        var (done, restores, result) = await rollback.RunAsync(release, data.Choice, cancellation);
         if (!options.IsDryRun)
             printer.Report($"Rolled {project} and its data back to release {done.Restores!.Number}, as release {done.Number}");
         return (done, [.. restores.Select(restore => new VolumeResult.Restored(restore, result, restore.Lost(volumes.Now)))]);

@@ -48,7 +48,7 @@ function drawn(draw) {
     return { element, close() { }, show: details => show(element, draw(details)) };
 }
 
-const colours = { good: "good", bad: "critical", unknown: "" };
+const colours = { good: "good", bad: "critical", unknown: "", pending: "" };
 
 const stateOf = ({ State }) => state(colours[State], State);
 

@@ -36,6 +36,9 @@ internal static class BackupAdvice
                 + $"and repeat {Run.AsAdmin(VolumeLabels.UpCommand)}")
                 .Then($"Then {retry}"),
             BackupError.Storage => Remedy.Of($"check that the storage works and is not full, then {retry}"),
+            _ when fault.Cause == Cause.RestoreTestFailed => Remedy.Of($"fix the cause, then {retry}")
+                .Then($"If the service cannot become healthy without the outside world, give its x-backup a {Run.AsDeveloper("check")}, "
+                    + $"or set {Run.AsDeveloper("verify: never")}"),
             _ => Remedy.Of($"fix the cause, then {retry}"),
         };
         return (remedy, SharedCause.Of(error, volume, fault.Command, node, VolumeLabels.ClusterRepository));

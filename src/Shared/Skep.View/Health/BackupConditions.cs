@@ -22,10 +22,15 @@ internal static class BackupConditions
             from volume in facts.Data.Volumes
             where volume.Backup is not null || volume.IsScheduled
             let saved = volume.Backup?.Saved
-            select Condition.Of(Kind, volume.Name, facts.ServicesById[volume.ServiceId].Application,
+            let condition = Condition.Of(Kind, volume.Name, facts.ServicesById[volume.ServiceId].Application,
                 volume.IsScheduled && stopped.Length > 0 ? stopped : volume.Faults,
-                volume.Backup?.IsSlow(facts.Now) == true ? $"The backup of {volume.Name} was due {facts.Ago(volume.Backup.Due!.Value)}, and is not done yet." : null,
-                saved is null ? "It has no backup yet." : $"The last backup succeeded {facts.Ago(saved.Value)}.", saved ?? facts.Now);
+                volume.Backup?.IsSlow(facts.Now) == true
+                    ? $"The backup of {volume.Name} was due {facts.Ago(volume.Backup.Due!.Value)}, and is not done yet."
+                    : null,
+                saved is null ? BackupState.FirstBackupText(volume.Name, volume.Backup?.Due)
+                    : $"The last backup succeeded {facts.Ago(saved.Value)}.",
+                saved ?? facts.Now)
+            select UntilSaved(condition, saved);
     }
 
     public static IEnumerable<Condition> OfCluster(HealthFacts facts)
@@ -41,9 +46,12 @@ internal static class BackupConditions
         }
         var evidence = backup.Saved is { } saved
             ? $"The last backup succeeded {facts.Ago(saved)}."
-            : "It has no backup yet.";
-        yield return Condition.Of(Kind, "cluster", "", causes, doubt: null, evidence, backup.Saved ?? facts.Now);
+            : "The cluster has no backup yet. To make one now: skep cluster backup";
+        yield return UntilSaved(Condition.Of(Kind, "cluster", "", causes, doubt: null, evidence, backup.Saved ?? facts.Now), backup.Saved);
     }
+
+    private static Condition UntilSaved(Condition condition, DateTimeOffset? saved) =>
+        saved is null && condition.State == Condition.Good ? condition with { State = Condition.Pending } : condition;
 
     private static BackupFault? ClusterFault(BackupState backup, HealthFacts facts)
     {

@@ -51,7 +51,7 @@ internal sealed class SimulatedStorage(SimulatedCluster cluster)
         if (Fault == StorageFault.Full)
             throw new CommandException("restic: no space left on device");
         var isIncomplete = Fault == StorageFault.Incomplete;
-        List<string> content = [.. writes.Skip(isIncomplete ? 1 : 0)];
+        List<string> content = upload.Excluded.Contains(upload.Volume) ? [] : [.. writes.Skip(isIncomplete ? 1 : 0)];
         var snapshot = new Snapshot(cluster.NewId(), upload.Time,
             upload.Tags with { IsIncomplete = isIncomplete })
         { Size = SimulatedDisks.SizeOf(content) };

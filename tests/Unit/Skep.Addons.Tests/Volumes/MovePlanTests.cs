@@ -177,13 +177,27 @@ public sealed class MovePlanTests
         var twin = trial.TwinOf(_services[0], "closed");
         var container = twin.TaskTemplate.ContainerSpec!;
         Assert.Equal([("skep-volumes_trial-data", false), ("/srv", true)], container.Mounts!.Select(mount => (mount.Source, mount.ReadOnly)));
-        Assert.Equal(container.Mounts![0].Source, Assert.Single(trial.Mounts).Source);
-        Assert.All(container.Mounts.Concat(trial.Mounts), mount => Assert.Null(mount.VolumeOptions?.DriverConfig));
+        var ofHelper = RestoreTrial.MountsOf(Plan("data", "w1")).ToList();
+        Assert.Equal(container.Mounts![0].Source, Assert.Single(ofHelper).Source);
+        Assert.All(container.Mounts.Concat(ofHelper), mount => Assert.Null(mount.VolumeOptions?.DriverConfig));
         Assert.Equal("closed", Assert.Single(twin.TaskTemplate.Networks!).Target);
         Assert.Equal((0, null, null), (container.Sysctls!.Count, container.CapabilityAdd, container.Privileges));
         Assert.Null(twin.EndpointSpec!.Ports);
         Assert.Equal(["CMD", "sh", "-c", "ask"], container.Healthcheck!.Test);
         Assert.False(VolumeLabels.HasSchedule(twin.Labels));
+    }
+
+    [Fact]
+    public void A_dependency_in_a_trial_gets_no_live_data()
+    {
+        Add("web", "n1", [], Volume("uploads"));
+        Add("db", "n2", [], Volume("data"), Volume("wal"), new Mount { Type = "bind", Source = "/srv/pg" });
+        var trial = new RestoreTrial(null!, Plan("uploads", "w1")) { Restored = new HashSet<(string, string)> { ("data", "n2") } };
+        var task = trial.TwinOf(_services[1], "closed", dependencyNode: "n2").TaskTemplate;
+        Assert.Equal(
+            [("volume", "skep-volumes_trial-data"), ("volume", ""), ("volume", "")],
+            task.ContainerSpec!.Mounts!.Select(mount => (mount.Type, mount.Source)));
+        Assert.Equal(["node.id==n2"], task.Placement!.Constraints);
     }
 
     [Fact]

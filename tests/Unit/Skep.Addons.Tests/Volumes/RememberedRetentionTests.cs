@@ -110,6 +110,31 @@ public sealed class RememberedRetentionTests : IDisposable
     }
 
     [Fact]
+    public async Task Nothing_is_removed_while_two_projects_may_own_the_volume()
+    {
+        foreach (var project in (string[])["one", "two"])
+        {
+            Deploy(project, "keep=1", "data");
+            _manager.Services[project].Spec.Labels![Docker.DockerLabels.Stack] = project;
+        }
+        await BackUpAsync(times: 4);
+        Assert.Equal(4, _helper.Snapshots.Count);
+        Assert.Contains(_output, line => line.Contains("data has no clear owner", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("verify=never", false)]
+    [InlineData("verify=weekly", true)]
+    public async Task Turning_restore_tests_off_ends_their_alarm(string policy, bool remains)
+    {
+        var labels = _manager.Secret["Spec"]!["Labels"]!;
+        labels["skep.backup.verify-failure"] = $"{_context.Now:O} it exits";
+        Deploy("db", policy, "data");
+        await BackUpAsync(times: 1);
+        Assert.Equal(remains, _manager.Secret["Spec"]!["Labels"]!["skep.backup.verify-failure"] is not null);
+    }
+
+    [Fact]
     public async Task The_scheduler_remembers_a_retention_before_any_backup()
     {
         Deploy("db", "keep=all,schedule=never", "data");
@@ -149,7 +174,7 @@ public sealed class RememberedRetentionTests : IDisposable
             var run = await BackupRun.CreateAsync(_context, new(plan, []), stops: false, isForced: false, default);
             await using var helper = new Helper(_context, node, _helper);
             await run.CheckAsync(helper, default);
-            await run.UploadAsync(_context.Now, default);
+            await run.UploadAsync(_context.Now, saved: ["data"], default);
             await run.RecordAsync(_context.Now, pause: null, default);
             Assert.Null((await run.FinishAsync(default)).Error);
         }

@@ -45,7 +45,7 @@ public sealed class ClusterMetrics : IDisposable
         Gauge("skep_application_health", "1 for each application, with the verdict on it.", ["application", "health"], _ =>
             (verdict.Get()?.Applications ?? []).Take(MaxNamed).Select(application => new Figure(1, application.Name, application.Health)));
         Gauge("skep_condition", "1 for each condition that is bad or unknown.", ["application", "kind", "subject", "state"], _ =>
-            Conditions().Where(condition => condition.State != Condition.Good).OrderBy(condition => condition.State != Condition.Bad)
+            Conditions().Where(condition => condition.AffectsHealth).OrderBy(condition => condition.State != Condition.Bad)
                 .DistinctBy(condition => (condition.Application, condition.Kind, condition.Subject)).Take(MaxNamed)
                 .Select(condition => new Figure(1, condition.Application, condition.Kind, condition.Subject, condition.State)));
         Gauge("skep_job_last_success_timestamp_seconds", "When the last successful run of a scheduled job ended, in Unix time.", ["service"], figures =>
