@@ -25,4 +25,45 @@ public sealed class VolumeAccess(VolumeContext context) : IVolumeAccess
             return CopyContent.Data;
         }
     }
+
+    public async Task<bool> MayHaveChangedAsync(Types.Mount storage, Types.Node node, DateTimeOffset since, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(storage);
+        // A template would name other storage in the helper than in the service.
+        if (storage.Source.Contains("{{", StringComparison.Ordinal))
+            return true;
+        var mount = storage.Type == "bind"
+            ? new() { Type = "bind", Source = storage.Source, Target = $"{VolumeProgram.Folder}/folder", ReadOnly = true }
+            : HelperSpec.MountOf(storage);
+        try
+        {
+            await using var helper = await Helper.StartAsync(context, new(node) { Volumes = [mount] }, cancellation);
+            var disk = await helper.AskAsync(new HelperRequest.Inspect(), cancellation, $"looking for new writes in {storage.Source}");
+            return disk.Volumes is not [var report] || (!report.IsEmpty && report.Changed >= since);
+        }
+        catch (Exception e) when (e is CommandException or IOException)
+        {
+            context.Report($"note: cannot see whether {storage.Source} has new writes, so Skep assumes that it has: {e.Message}");
+            return true;
+        }
+    }
+
+    public async Task ConfirmAsync(IReadOnlyList<string> records, CancellationToken cancellation)
+    {
+        List<string> faults;
+        try
+        {
+            var results = await new VolumeConfirmation(context).RunAsync(records.Distinct(), cancellation);
+            faults = [.. results.Select(result => result.Fault).OfType<string>()];
+        }
+        catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
+        {
+            faults = [e.Message];
+        }
+        foreach (var fault in faults)
+        {
+            context.Report("note: the nodes were not told which storage the services have left, so a restore of the cluster's "
+                + $"state could return to it ({fault.TrimEnd('.')}). To tell them: skep volume confirm");
+        }
+    }
 }

@@ -48,6 +48,9 @@ public sealed record ClusterFacts
     /// <summary>All volume records, by volume.</summary>
     public IReadOnlyDictionary<string, VolumeRecord> VolumeRecords { get; init; } = new Dictionary<string, VolumeRecord>();
 
+    /// <summary>All records with a <see cref="VolumeRecord.Source"/>, by their names.</summary>
+    public IReadOnlyDictionary<string, VolumeRecord> StorageRecords { get; init; } = new Dictionary<string, VolumeRecord>();
+
     /// <summary>What the nodes answered, by volume. See <see cref="DeployPlan.VolumesToSearch"/>.</summary>
     public IReadOnlyDictionary<string, VolumeSearch> VolumeSearches { get; init; } = new Dictionary<string, VolumeSearch>();
 

@@ -37,6 +37,11 @@ public sealed record DeployPlan
 
     public IReadOnlyList<VolumeStep> Volumes { get; init; } = [];
 
+    public IReadOnlyList<StorageChange> StorageChanges { get; init; } = [];
+
+    /// <summary>What is recorded of them, once the deployment has succeeded.</summary>
+    public IReadOnlyList<DepartureStep> Departures { get; init; } = [];
+
     /// <summary>Volumes whose place the plan has guessed. Ask the nodes for them, and plan again.</summary>
     public IReadOnlyList<string> VolumesToSearch { get; init; } = [];
 
@@ -100,7 +105,7 @@ public sealed record DeployPlan
     public bool IsEmpty => !HasChanges && !Services.Any(step => step.IsUnfinished);
 
     /// <summary>Whether releases or volume records are to be written.</summary>
-    public bool HasRecords => IsNewRelease || Adopted.Count > 0 || Volumes.Any(volume => volume.ChangesRecord);
+    public bool HasRecords => IsNewRelease || Adopted.Count + Departures.Count > 0 || Volumes.Any(volume => volume.ChangesRecord);
 
     /// <summary>Whether whoever approved the other plan has approved this one.</summary>
     public bool IsSameAs(DeployPlan other) => other is not null && Summary().SequenceEqual(other.Summary());

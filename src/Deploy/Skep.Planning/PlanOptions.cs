@@ -38,7 +38,7 @@ public sealed record DataReplacement(IReadOnlySet<string> Volumes, int Release)
     public ClusterFacts ApplyTo(ClusterFacts cluster) => cluster with
     {
         VolumeRecords = cluster.VolumeRecords.ToDictionary(one => one.Key, one => Volumes.Contains(one.Key)
-            ? one.Value with { IsHeld = false, IsRestoring = false, Doubt = default, FirstStart = default }
+            ? one.Value with { IsHeld = false, IsRestoring = false, Doubt = default, FirstStart = default, Left = null }
             : one.Value),
     };
 }

@@ -32,6 +32,7 @@ public static class Planner
             BackupPolicies.Keep(services.ConvertAll(service => service.Spec), cluster);
         deployment = deployment with { Services = services };
 
+        options = Departures.WithAbandoned(options, deployment, cluster);
         var placement = VolumePlacement.Of(deployment, cluster, options);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         steps = DependentRestarts.Add(steps);
@@ -79,6 +80,7 @@ public static class Planner
                 || !left.SequenceEqual(cluster.Releases.Current?.Left ?? [])
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };
+        plan = Departures.AddTo(plan, cluster);
         // Data finds no node either while a device is missing, and the advice to move or abandon it would mislead.
         if (!steps.Exists(step => GrantChecks.Refuses(step, cluster)))
             findings.AddRange(placement.Findings);

@@ -31,6 +31,9 @@ public static class MountStorage
     private static readonly string[] s_sharedPlugins =
         ["nfs", "cifs", "ceph", "rbd", "gluster", "juicefs", "seaweedfs", "sshfs", "s3fs", "rclone", "rexray", "cloudstor"];
 
+    private static readonly string[] s_systemPaths =
+        ["/dev", "/proc", "/sys", "/run", "/var/run", "/etc/localtime", "/etc/timezone"];
+
     /// <param name="fileSystem">The driver's option "type".</param>
     /// <param name="labels">Those of the mount.</param>
     public static StorageKind OfVolume(string? driver, string? fileSystem, IReadOnlyDictionary<string, string>? labels)
@@ -72,6 +75,11 @@ public static class MountStorage
     public static bool IsDeclared(IReadOnlyDictionary<string, string>? volume) => volume?.GetValueOrDefault(Label) == "true";
 
     public static bool IsWithin(string path, string folder) => $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
+
+    /// <summary>Whether a host path is a socket, a device or a setting of the host, and so holds no data.</summary>
+    public static bool IsSystemPath(string path) => path is not null
+        && (path.EndsWith(".sock", StringComparison.Ordinal) || path.EndsWith(".socket", StringComparison.Ordinal)
+            || Array.Exists(s_systemPaths, system => IsWithin(path, system)));
 
     public static bool IsPlugin(string? driver) => driver is not (null or "" or "local");
 

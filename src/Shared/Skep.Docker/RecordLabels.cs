@@ -36,6 +36,9 @@ public static class RecordLabels
     public const string Lease = "lease";
     public const string Backup = "backup";
 
+    /// <summary>Ends the name of a volume record that names no current copy. See <see cref="VolumeRecord.Source"/>.</summary>
+    public const string Storage = "storage";
+
     /// <summary>The kinds of lease that last for a whole deployment, and for a whole volume command.</summary>
     public const string ProjectLease = "project";
     public const string DataLease = "data";

@@ -13,6 +13,9 @@ public enum VolumeDoubt
 
     /// <summary>Another copy was written to later, and no generation says which one is current.</summary>
     Disputed,
+
+    /// <summary>A restored state mounts it, but its services have left it for other storage since that state was saved.</summary>
+    Left,
 }
 
 /// <summary>Explains a record's doubt, in the same words for errors and for skep status.</summary>
@@ -24,10 +27,18 @@ public sealed record DoubtText(string Problem, IReadOnlyList<(string Purpose, st
     {
         var (volume, host) = (record.Volume, record.Hostname);
         var accept = ($"to continue with the copy on {host} as it is", $"skep volume confirm {volume} --force");
+        var source = record.Source ?? volume;
+        var stay = ($"to continue on {source} as it is", accept.Item2);
         var others = record.Diverged.Names.Select(other => ($"to use the copy on {other}", $"skep volume use {volume} {other}"));
         return record.Doubt switch
         {
             VolumeDoubt.None => null,
+            VolumeDoubt.Left when record.Left is { } left => new(
+                $"{source} lacks later writes, because its services have left it for {left.Successor} since the cluster's state was saved",
+                [($"to continue on {left.Successor}, run with the current Compose file", "skep deploy"), stay]),
+            VolumeDoubt.Unconfirmed when record.Source is not null => new(
+                $"services may have left {source} since the cluster's state was saved, and the nodes have not been asked yet",
+                [("to ask the nodes, if this lasts more than two minutes", $"skep volume confirm {volume}"), stay]),
             VolumeDoubt.Unconfirmed => new(
                 $"{volume} may have moved since the cluster's state was saved, and {host} has not confirmed its copy yet",
                 [("to check the nodes' copies, if this lasts more than two minutes", $"skep volume confirm {volume}"), accept]),

@@ -23,6 +23,12 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string DoubtLabel = $"{VolumeLabel}.doubt";
     private const string UncheckedLabel = $"{VolumeLabel}.unchecked";
     private const string DivergedLabel = $"{VolumeLabel}.diverged";
+    private const string SourceLabel = $"{VolumeLabel}.source";
+    private const string LeftLabel = $"{VolumeLabel}.left";
+    private const string LeftAtLabel = $"{LeftLabel}.at";
+    private const string LeftForLabel = $"{LeftLabel}.for";
+    private const string OldCopiesLabel = $"{VolumeLabel}.old-copies";
+    private const string MovedLabel = $"{VolumeLabel}.moved";
 
     /// <summary>Release 0.3.0 knows no doubts. It leaves a record alone that has the labels of a restore, whatever their values.</summary>
     private const string InDoubt = "doubt";
@@ -67,10 +73,26 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>Hosts with another copy, which may have writes that exist nowhere else.</summary>
     public HostList Diverged { get; init; }
 
+    /// <summary>
+    /// Null for a local volume with a current copy. Otherwise this is a storage record, and this the name or path of its
+    /// storage. It exists only for <see cref="Left"/>, <see cref="OldCopies"/> or a doubt, and pins no service. Its config
+    /// has another name, so releases before 0.5.0 ignore it.
+    /// </summary>
+    public string? Source { get; init; }
+
+    /// <summary>Null unless the services have left it for other storage. An import or restore since then ends that.</summary>
+    public Departure? Left { get => Replaced > field?.Generation ? null : field; init; }
+
+    /// <summary>Hosts that still have a copy of a volume whose current copy was deleted.</summary>
+    public HostList OldCopies { get; init; }
+
+    /// <summary>The fingerprint of the copy that the last move has left. A killed move does not mark that copy.</summary>
+    public string? MovedFingerprint { get; init; }
+
     /// <summary>Whether Skep's managers start no task on the volume.</summary>
     public bool BlocksTasks => IsHeld || Doubt != VolumeDoubt.None;
 
-    public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
+    public string ConfigName => RecordLabels.NameOf(Volume, Source is null ? RecordLabels.Volume : RecordLabels.Storage);
 
     /// <param name="written">When the config was last changed.</param>
     /// <returns>Null if the labels are those of another config.</returns>
@@ -91,6 +113,10 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
                 Doubt = Enum.TryParse<VolumeDoubt>(labels.GetValueOrDefault(DoubtLabel), out var doubt) ? doubt : default,
                 Unchecked = new(labels.GetValueOrDefault(UncheckedLabel)),
                 Diverged = new(labels.GetValueOrDefault(DivergedLabel)),
+                Source = labels.TryGetValue(SourceLabel, out var source) ? string.Concat(source.Where(c => !char.IsControl(c))) : null,
+                Left = DepartureIn(labels),
+                OldCopies = new(labels.GetValueOrDefault(OldCopiesLabel)),
+                MovedFingerprint = labels.GetValueOrDefault(MovedLabel),
             }
             : null;
 
@@ -121,6 +147,16 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         Unchecked = Unchecked.With(Hostname).Without(hostname),
         Diverged = Diverged.Without(hostname),
     };
+
+    /// <summary>The record once its services have left, or for null have returned. Its host is yet to be told.</summary>
+    public VolumeRecord LeftFor(Departure? departure, DateTimeOffset now)
+    {
+        // A new generation would settle any other doubt.
+        var next = Doubt is VolumeDoubt.None or VolumeDoubt.Left || Source is not null
+            ? Advance(now) with { Unchecked = Unchecked.With(Hostname) }
+            : this;
+        return next with { Left = departure is null ? null : departure with { Generation = next.Generation } };
+    }
 
     public Dictionary<string, string> ToLabels()
     {
@@ -154,8 +190,24 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             labels[UncheckedLabel] = Unchecked.Text;
         if (Diverged.Text is not null)
             labels[DivergedLabel] = Diverged.Text;
+        if (Source is not null)
+            labels[SourceLabel] = Source;
+        if (Left is { } left)
+        {
+            labels[LeftLabel] = left.Generation.ToString(CultureInfo.InvariantCulture);
+            (labels[LeftAtLabel], labels[LeftForLabel]) = (left.Target, left.Successor);
+        }
+        if (OldCopies.Text is not null)
+            labels[OldCopiesLabel] = OldCopies.Text;
+        if (MovedFingerprint is not null)
+            labels[MovedLabel] = MovedFingerprint;
         return labels;
     }
+
+    private static Departure? DepartureIn(IReadOnlyDictionary<string, string> labels) =>
+        NumberIn(labels, LeftLabel) is { } generation
+        && new Departure(labels.GetValueOrDefault(LeftAtLabel, ""), labels.GetValueOrDefault(LeftForLabel, ""), generation) is var left
+        && left.IsWellFormed() ? left : null;
 
     private static long? NumberIn(IReadOnlyDictionary<string, string> labels, string name) =>
         long.TryParse(labels.GetValueOrDefault(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;

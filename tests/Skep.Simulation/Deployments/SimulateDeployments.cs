@@ -15,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--storage|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -24,6 +24,7 @@ internal static class SimulateDeployments
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
           --data         run deployments and rollbacks across moves, restores, and restores of the cluster's state
+          --storage      run deployments that change between volumes, host folders and shared storage
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --tenants      run the commands and requests of two deployers and a namespace
           --keep-going   report every sequence that fails, not only the first
@@ -47,7 +48,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" or "--data" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
+                "--nodes" or "--volumes" or "--data" or "--storage" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -65,6 +66,7 @@ internal static class SimulateDeployments
                 "--nodes" => new NodeMutant(),
                 "--volumes" => new VolumeMutant(),
                 "--data" => new DataMutant(),
+                "--storage" => new StorageMutant(),
                 "--lifecycle" => new LifecycleMutant(),
                 "--tenants" => new TenantMutant(),
                 _ => null,
@@ -77,6 +79,7 @@ internal static class SimulateDeployments
     {
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
         DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
+        StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),
         TenantMutant ofTeams => new TenantSequence(seed, ofTeams, trace).Run(),

@@ -25,6 +25,8 @@ internal sealed class CopySurvey(
 
     public bool Lacks(Types.Node node, string volume) => searches[volume].Missing.Contains(node.ID);
 
+    public bool Has(Types.Node node, string volume) => searches[volume].Found.Contains(node.ID);
+
     /// <exception cref="CommandException">No helper runs on the node.</exception>
     public async Task<NodeCopy> ReadAsync(Types.Node node, string volume, CancellationToken cancellation)
     {

@@ -38,12 +38,13 @@ internal static class CopyVerdict
         if (newest is null || newest.Generation <= record.Generation)
             return record;
         var next = record.On(newest.NodeId, newest.Hostname);
-        return FollowNewest(next with { Generation = newest.Generation, IsStamped = true, Lineage = newest.Lineage }, copies);
+        next = next with { Generation = newest.Generation, IsStamped = true, Lineage = newest.Lineage, Left = newest.Left };
+        return FollowNewest(next, copies);
     }
 
     /// <summary>A restored state gives unrecorded volumes a record without an ID, which stays only if it names or blocks a copy.</summary>
     public static bool KeepsRecord(VolumeRecord before, VolumeRecord verdict) =>
-        before.Id.Length > 0 || verdict.NodeId != before.NodeId || verdict.Doubt is VolumeDoubt.Outdated or VolumeDoubt.Disputed;
+        before.Id.Length > 0 || verdict.NodeId != before.NodeId || verdict.Doubt is not (VolumeDoubt.None or VolumeDoubt.Unconfirmed);
 
     /// <summary>Any worker can take a hostname, so it must also show the volume's stamp, if there is one.</summary>
     private static bool IsRejoined(NodeCopy copy, VolumeRecord record) => copy.Hostname == record.Hostname && copy.HasData

@@ -16,6 +16,9 @@ internal sealed record Stamp(long Generation, string NodeId, string Hostname, lo
     /// <inheritdoc cref="Docker.VolumeRecord.Lineage"/>
     public string? Lineage { get; init; }
 
+    /// <inheritdoc cref="Docker.VolumeRecord.Left"/>
+    public Departure? Left { get; init; }
+
     /// <summary>An HMAC whose key is the volume's ID. Workers cannot read records, so they cannot make up a generation.</summary>
     public string? Signature { get; init; }
 
@@ -25,14 +28,19 @@ internal sealed record Stamp(long Generation, string NodeId, string Hostname, lo
 
     public Stamp SignedFor(VolumeRecord record) => this with
     {
-        Signature = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(record.Id), Encoding.UTF8.GetBytes(Content()))),
+        Signature = Convert.ToHexStringLower(
+            HMACSHA256.HashData(Encoding.UTF8.GetBytes(record.Id), Encoding.UTF8.GetBytes(Content() + DepartureContent()))),
     };
 
     public bool IsSignedFor(VolumeRecord record) => record.Id.Length > 0 && this == SignedFor(record);
 
     /// <summary>Whether a record can take its values.</summary>
     public bool IsWellFormed() => Math.Max(Generation, Replaced) < DateTimeOffset.MaxValue.ToUnixTimeSeconds()
-        && NodeId is [_, ..] && Hostname is [_, ..] && Content().Length <= MaxLength;
+        && NodeId is [_, ..] && Hostname is [_, ..] && Content().Length <= MaxLength && Left?.IsWellFormed() != false;
+
+    /// <summary>Empty without a departure, so that the signatures of 0.4.0 stay valid.</summary>
+    private string DepartureContent() =>
+        Left is null ? "" : FormattableString.Invariant($"\n{Left.Generation}\n{Left.Target}\n{Left.Successor}");
 
     private string Content() => FormattableString.Invariant(
         $"{Generation}\n{NodeId}\n{Hostname}\n{Replaced}\n{DirectoryId}\n{Fingerprint is null}\n{Fingerprint}\n{Lineage}");

@@ -19,6 +19,7 @@ internal sealed class Stamping(VolumeContext context)
             copy.Report?.DirectoryId ?? "", isCurrent ? null : copy.Report?.Fingerprint ?? "")
         {
             Lineage = record.Lineage,
+            Left = record.Left,
         };
         await helper.AskAsync(new HelperRequest.WriteStamp(record.Volume, stamp.SignedFor(record)), cancellation);
         return isCurrent ? record with { IsStamped = true } : record with { Unchecked = record.Unchecked.Without(copy.Hostname) };

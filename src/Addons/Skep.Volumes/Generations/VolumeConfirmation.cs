@@ -32,12 +32,19 @@ public sealed class VolumeConfirmation(VolumeContext context)
     /// <summary>Takes the user's word that the recorded copy is the one to use. It needs no helper.</summary>
     public async Task<Confirmed> AcceptAsync(VolumeRecord record, CancellationToken cancellation)
     {
+        if (record.Source is not null)
+        {
+            var chosen = record.Doubt == VolumeDoubt.None ? record : record.LeftFor(null, context.Now);
+            return new(await new StorageConfirmation(context).WriteAsync(record, chosen, cancellation), null);
+        }
         var isInDoubt = record.Doubt != VolumeDoubt.None;
         var hasFailed = !isInDoubt && record.FirstStart == FirstStart.Failed;
         if ((isInDoubt || hasFailed) && await BackupsOfAsync(record, cancellation) is { } backups)
             await backups.NoteAsync(_api, cancellation, (VolumeLabels.Diverged, "true"), (VolumeLabels.Failure, null));
         // A move back must not take the newer copy for an earlier state of this one.
         var accepted = (isInDoubt ? record.Advance(context.Now) with { Lineage = null } : record) with { Diverged = default };
+        if (record.Doubt == VolumeDoubt.Left)
+            accepted = accepted.LeftFor(null, context.Now);
         if (hasFailed)
             accepted = accepted with { FirstStart = FirstStart.Passed };
         await WriteAsync(record, CopyVerdict.KeepsRecord(record, accepted) ? accepted : null, cancellation);
@@ -46,26 +53,30 @@ public sealed class VolumeConfirmation(VolumeContext context)
 
     private async Task<List<Confirmed>> RunLockedAsync(string[] volumes, CancellationToken cancellation)
     {
-        var records = await MoveRecords.ReadAsync(_api, cancellation);
-        var present = volumes.Select(records.GetValueOrDefault).OfType<VolumeRecord>().ToList();
+        var (records, storage) = await new VolumeRecordStore(_api).ReadBothKindsAsync(cancellation);
+        var present = volumes.Select(name => records.GetValueOrDefault(name) ?? storage.GetValueOrDefault(name))
+            .OfType<VolumeRecord>().Where(record => record.OldCopies.Text is null).ToList();
         var nodes = await ConnectedNodesAsync(cancellation);
-        await using var survey = await CopySurvey.StartAsync(context, [.. volumes, VolumeLabels.GenerationsVolume], nodes,
+        await using var survey = await CopySurvey.StartAsync(
+            context, [.. volumes.Where(records.ContainsKey), VolumeLabels.GenerationsVolume], nodes,
             (volume, node) => records.GetValueOrDefault(volume) is { } record && IsNamed(record, node), cancellation);
         var results = new List<Confirmed>();
         foreach (var record in present)
         {
             try
             {
-                var confirmed = await ConfirmAsync(record, nodes, survey, cancellation);
+                var confirmed = await (record.Source is null
+                    ? ConfirmAsync(record, nodes, survey, cancellation)
+                    : new StorageConfirmation(context).ConfirmAsync(record, nodes, survey, cancellation));
                 results.Add(new(confirmed, FaultOf(confirmed, nodes)));
             }
             catch (CommandException e) when (!cancellation.IsCancellationRequested)
             {
                 var now = (await MoveRecords.ReadAsync(_api, cancellation)).GetValueOrDefault(record.Volume, record);
                 var remedy = now.Doubt == VolumeDoubt.None ? ""
-                    : $". To continue with the copy on {now.Hostname} as it is: {Activity} {record.Volume} --force";
+                    : $". To continue with {now.Source ?? $"the copy on {now.Hostname}"} as it is: {Activity} {record.Volume} --force";
                 results.Add(new(now,
-                    $"cannot confirm which copy of {record.Volume} is current: {e.Message.TrimEnd('.')}{remedy}"));
+                    $"cannot confirm which copy of {record.Source ?? record.Volume} is current: {e.Message.TrimEnd('.')}{remedy}"));
             }
         }
         return results;
@@ -91,7 +102,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
     private static string? FaultOf(VolumeRecord record, IReadOnlyList<Types.Node> nodes)
     {
         var node = nodes.FirstOrDefault(node => node.ID == record.NodeId);
-        return node?.TakesTasks() == true ? DoubtText.Of(record)?.ToString()
+        return record.Source is not null || node?.TakesTasks() == true ? DoubtText.Of(record)?.ToString()
             : $"{record.Volume} is on {record.Hostname}, which is {Planning.ClusterFacts.WhyUnavailable(node) ?? "drained"}. "
                 + $"Bring the node back, or if it is lost for good: skep node recover {record.Hostname}";
     }
@@ -109,7 +120,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
         var asked = candidates[true].ToList();
 
         // No helper has ever been beside the only copy, so nothing can have moved it.
-        var isUntouched = !record.IsStamped && asked is [var only] && only.ID == record.NodeId
+        var isUntouched = record is { IsStamped: false, Left: null } && asked is [var only] && only.ID == record.NodeId
             && survey.Lacks(only, VolumeLabels.GenerationsVolume);
         var copies = isUntouched ? [] : await AskAsync(record, asked, survey, cancellation);
         var without = nodes.Where(node => survey.Lacks(node, volume)).Select(node => node.Description.Hostname).ToList();
@@ -125,6 +136,10 @@ public sealed class VolumeConfirmation(VolumeContext context)
             if (!isUntouched)
                 verdict = await AdoptAsync(verdict, copies, survey, cancellation);
         }
+        if (record.Doubt is VolumeDoubt.Unconfirmed or VolumeDoubt.Left && verdict is { Doubt: VolumeDoubt.None, Left: { } left }
+            && (await UsersOfAsync(record, cancellation)).SelectMany(VolumeUse.Volumes)
+                .Any(mount => mount.Source == volume && left.IsUndoneBy(mount)))
+            verdict = verdict with { Doubt = VolumeDoubt.Left };
         await WriteAsync(record, CopyVerdict.KeepsRecord(record, verdict) ? verdict : null, cancellation);
         return verdict;
     }

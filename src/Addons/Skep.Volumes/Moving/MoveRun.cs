@@ -41,6 +41,7 @@ internal sealed class MoveRun(VolumeContext context, MovePlan plan, HelperGroup 
             writers.Watch(plan.To, plan.Names);
         await writers.RefuseAsync();
         var records = await MoveRecords.ReadAsync(context.Api, cancellation);
+        await MarkUnmarkedAsync(records, cancellation);
         _lineages = plan.Names.ToDictionary(name => name, name =>
             Lineage.NameOf(records.GetValueOrDefault(name), _sourceDisk.Of(name)) ?? context.Deploy.NewId());
         _steps = TargetPlan.Of(plan.To, _sourceDisk, _targetDisk, _lineages, replaces);
@@ -98,7 +99,11 @@ internal sealed class MoveRun(VolumeContext context, MovePlan plan, HelperGroup 
         await new MoveRecords(context).UpdateAsync(plan.Names, record =>
         {
             var (from, to) = (_sourceDisk.Of(record.Volume).DirectoryId, _targetDisk.Of(record.Volume).DirectoryId);
-            return record with { Lineage = $"{new Lineage(_lineages[record.Volume], from, to, plan.From.ID, context.Now)}" };
+            return record with
+            {
+                Lineage = $"{new Lineage(_lineages[record.Volume], from, to, plan.From.ID, context.Now)}",
+                MovedFingerprint = _sourceDisk.Of(record.Volume).Fingerprint,
+            };
         });
         foreach (var backup in (await BackupRecord.ListAsync(context.Api, cancellation))
             .Values.Where(record => plan.Names.Contains(record.Volume)))
@@ -125,6 +130,19 @@ internal sealed class MoveRun(VolumeContext context, MovePlan plan, HelperGroup 
     public Task DiscardAsync() => _steps!.Kept.Count > 0 || !_steps.Seeds.Any(seed => seed.Moves)
         ? Target.TryAsync(new Discard(), $"a partial copy stays on {Node}")
         : Task.CompletedTask;
+
+    /// <summary>Marks the target's copies that a killed move has left, and that have not changed since.</summary>
+    private async Task MarkUnmarkedAsync(IReadOnlyDictionary<string, VolumeRecord> records, CancellationToken cancellation)
+    {
+        foreach (var copy in _targetDisk.Volumes.Where(copy => copy.HasOtherData))
+        {
+            if (records.GetValueOrDefault(copy.Volume) is not { } record || Lineage.Of(record) is not { } lineage
+                || (lineage.Source, record.MovedFingerprint) != (copy.DirectoryId, copy.Fingerprint))
+                continue;
+            await Target.AskAsync(new Mark(copy.Volume, new(lineage.Name, copy.Fingerprint)), cancellation);
+            _targetDisk = await Target.AskAsync(new Inspect(), cancellation);
+        }
+    }
 
     private Task<PassResult> ReceiveAsync(bool isLast, string activity, CancellationToken cancellation) =>
         NodeWatch.DuringAsync(context, [plan.From], stop => Target.AskAsync(new Receive(isLast), stop, activity), cancellation);

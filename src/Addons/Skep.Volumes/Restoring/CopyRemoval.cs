@@ -44,11 +44,15 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         if (Locate(volume, place.ID, await VolumeMap.ReadAsync(context.Api, locked)).IsCurrent != isCurrent)
             throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted. See: skep volume ls");
         await context.Helpers.RemoveAsync([volume], locked);
+        if (isCurrent)
+            await new OldCopyRecords(context).RememberAsync(record!, map.Nodes, locked);
         await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
         if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !isCurrent)
             throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
         if (isCurrent)
             await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
+        else
+            await new OldCopyRecords(context).ForgetAsync(volume, name, locked);
         await new MoveRecords(context).UpdateAsync([volume], other => other with { Diverged = other.Diverged.Without(name) });
         return name;
     }

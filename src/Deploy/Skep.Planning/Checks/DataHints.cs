@@ -76,6 +76,8 @@ internal static class DataHints
             .Except(cluster.Releases.Current?.Content?.Services.SelectMany(service => service.Data) ?? [])
             .Except(cluster.Services.SelectMany(service => service.Spec.Mounts()).Where(VolumeLabels.IsUnprotected).Select(UnprotectedHome.NameOf))
             .Except(plan.Volumes.Select(volume => volume.Name).Concat(cluster.VolumeRecords.Keys))
+            .Except(plan.StorageChanges.Select(change => change.From.Source))
+            .Except(cluster.VolumeRecords.Values.Concat(cluster.StorageRecords.Values).Select(record => record.Left?.Successor))
             .Select(name => new Finding(
                 PlanOptions.AbandonOption,
                 $"{plan.Project} has no volume {name}. Use its name in the cluster, which usually begins with {plan.Project}_",

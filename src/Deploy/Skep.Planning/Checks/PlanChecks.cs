@@ -32,6 +32,7 @@ internal static class PlanChecks
         .. plan.Services.SelectMany(step => GrantChecks.Of(step, cluster)),
         .. AffinityChecks.Of(plan, cluster),
         .. MountChecks.Of(plan, cluster, options),
+        .. ReturnChecks.Of(plan, cluster, options),
         .. FirstStarts.Refusals(plan, cluster),
         .. DataHints.Of(plan, cluster, options),
         .. Volumes.DataNotes.Of(plan, cluster, options),

@@ -6,9 +6,6 @@ namespace Skep.Planning.Nodes;
 /// <summary>Tells the mounts that keep data on a node's own disk, or may, from all others.</summary>
 public static class DataMounts
 {
-    private static readonly string[] s_systemPaths =
-        ["/dev", "/proc", "/sys", "/run", "/var/run", "/etc/localtime", "/etc/timezone"];
-
     /// <summary>Skep's agents and the built-in registry get their data from their peers, and its helpers keep none.</summary>
     /// <param name="service">Null if it is removed.</param>
     public static IEnumerable<Mount> Of(TaskSpec task, ServiceSpec? service)
@@ -23,7 +20,7 @@ public static class DataMounts
         {
             "volume" => !MountStorage.IsInMemory(mount) && !(isOwn && mount.Source.Length == 0)
                 && !VolumeLabels.IsFiles(mount.Source),
-            "bind" => !isOwn && !mount.ReadOnly && !IsSystemPath(mount.Source),
+            "bind" => !isOwn && !mount.ReadOnly && !MountStorage.IsSystemPath(mount.Source),
             _ => false,
         });
     }
@@ -41,8 +38,4 @@ public static class DataMounts
             .Replace("{{.Service.Name}}", service, StringComparison.Ordinal)
             .Replace("{{.Node.Hostname}}", node.Description.Hostname, StringComparison.Ordinal)
             .Replace("{{.Node.ID}}", node.ID, StringComparison.Ordinal);
-
-    private static bool IsSystemPath(string path) =>
-        path.EndsWith(".sock", StringComparison.Ordinal) || path.EndsWith(".socket", StringComparison.Ordinal)
-        || Array.Exists(s_systemPaths, system => $"{path}/".StartsWith($"{system}/", StringComparison.Ordinal));
 }

@@ -64,6 +64,8 @@ public sealed record ProjectVolume(string Name)
         // The mount of an external volume has no labels, because it must not create anything.
         if (!volume.All(mount => IsCreatedBy(project, mount.VolumeOptions?.Labels)))
             return "it is external";
+        if (volume.Any(mount => MountStorage.IsDeclared(mount.VolumeOptions?.Labels)))
+            return "it is shared storage";
         if (otherUser is not null)
             return $"{otherUser} uses it";
         return volume.Key.Contains("{{", StringComparison.Ordinal) ? "its name differs from task to task" : null;

@@ -9,7 +9,7 @@ internal static class DataNotes
     [
         .. BackupPolicies.Changes(plan, cluster),
         .. plan.Services.SelectMany(step => Constraints(step, cluster, options)),
-        .. OtherProjects(plan, cluster),
+        .. OtherProjects(plan, cluster, options),
         .. UnfinishedRollback(plan, cluster, options),
         .. from volume in plan.Volumes
            where volume is { State: VolumeState.New, OldRecord.IsStamped: true }
@@ -42,7 +42,7 @@ internal static class DataNotes
                 + (options.Restores is null ? ". Remove it from the file" : ""),
             IsRefusal: false);
 
-    private static IEnumerable<Finding> OtherProjects(DeployPlan plan, ClusterFacts cluster) =>
+    private static IEnumerable<Finding> OtherProjects(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
         from step in plan.Services
         from source in step.Wanted.Data.Union(step.Spec.Mounts().Where(Docker.VolumeLabels.IsNamed).Select(mount => mount.Source))
         from other in cluster.UsersOf(source).Except(cluster.Services).Select(service => service.Spec)
@@ -55,5 +55,20 @@ internal static class DataNotes
             : writers > 1 ? ", and both write to it. That corrupts a database"
             : ""
         let user = other.Stack() is { } stack ? $"the project {stack} ({other.Name})" : $"the service {other.Name}"
-        select new Finding($"services.{step.Wanted.Key}.volumes", $"{user} also uses {source}{effect}", IsRefusal: false);
+        let twin = isElsewhere || options.AbandonedVolumes.Contains(source) ? null : TwinOf(step, source, other.Stack(), cluster)
+        let remedy = twin is null ? ""
+            : $". If {twin} is this project under another name, add -p {twin}, or first run: skep down -p {twin}. "
+                + $"To let both write: {PlanOptions.AbandonOption} {source}"
+        select new Finding($"services.{step.Wanted.Key}.volumes", $"{user} also uses {source}{effect}{remedy}", IsRefusal: twin is not null);
+
+    /// <summary>Projects may share a volume, but a second instance of one service on it is the result of a rename.</summary>
+    /// <returns>The other project, if the step adds a writer to a local volume on which that project runs the same service.</returns>
+    private static string? TwinOf(ServiceStep step, string volume, string? project, ClusterFacts cluster)
+    {
+        bool IsWriter(ServiceSpec? spec) => spec is not null && !spec.IsJob() && spec.Replicas() > 0
+            && spec.TaskTemplate.LocalVolumes().Intersect(spec.TaskTemplate.WrittenSources()).Contains(volume);
+        var twin = cluster.Others.Select(service => service.Spec).FirstOrDefault(spec => spec.Name == $"{project}_{step.Wanted.Key}");
+        return IsWriter(step.Spec) && !IsWriter(step.Present?.Spec) && IsWriter(twin)
+            && twin!.Repository() == step.Spec.Repository() && RecordLabels.IsPlainName(project!) ? project : null;
+    }
 }

@@ -46,7 +46,9 @@ internal static class DetachedVolumes
                 {
                     { } now when MountChecks.IsShipped(now) => $"{MountChecks.HiddenByFiles(target, name)}. ",
                     { Source: [_, ..] other } => $"{target} would mount {other} instead of the volume {name}. "
-                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}'{subpath} there. " : ""),
+                        + (options.Restores is null && record?.Doubt is null or VolumeDoubt.None
+                            ? $"To keep the data, mount a volume with 'name: {name}'{subpath} there. "
+                            : ""),
                     _ => $"{target} would no longer be the volume {name}. ",
                 };
                 findings.Add(new($"services.{service.Key}.volumes", problem + remedy, IsRefusal: true));

@@ -48,11 +48,12 @@ internal sealed record VolumeLocation(string Source)
             return OfNodes(source, nodes, cluster) with { IsSpread = nodes.Count > 1 };
         if (!canHaveRecord)
             return new(source);
-        var search = cluster.VolumeSearches.GetValueOrDefault(source);
+        var search = OldCopies.SearchOf(source, cluster);
         var found = OfNodes(source, [.. search?.Found ?? new HashSet<string>()], cluster) with { NeedsSearch = true };
         return search?.AreOld != true || found.Home?.Hostname is not { } host ? found : found with
         {
             Doubt = $"{host} has only an old copy of {source}, from before a move or restore. "
+                + (cluster.Permit.IsConfined ? "An admin must decide. " : "")
                 + $"To use it: skep volume use {source} {host}. To start empty: skep volume rm {source} --node {host}",
         };
     }
@@ -94,8 +95,8 @@ internal sealed record VolumeLocation(string Source)
             NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == NodeState.Ready),
         };
         var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
-        // Its services wait anyway while the node is down.
-        if (DoubtText.Of(record) is { } doubt && node?.Status.State == NodeState.Ready)
+        // Its services wait anyway while the node is down. ReturnChecks knows whether a plan uses storage that was left.
+        if (record.Doubt != VolumeDoubt.Left && DoubtText.Of(record) is { } doubt && node?.Status.State == NodeState.Ready)
             return location with { Doubt = $"{doubt}" };
         if (record.IsImporting)
         {

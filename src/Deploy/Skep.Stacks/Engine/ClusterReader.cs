@@ -30,7 +30,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             _api.Configs, specs.SelectMany(ServiceSpecs.ConfigNames), deployment.Configs, "config", deployment, cancellation);
         var secrets = await FilesAsync(
             _api.Secrets, specs.SelectMany(ServiceSpecs.SecretNames), deployment.Secrets, "secret", deployment, cancellation);
-        var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation, volumes.Contains);
+        var (records, storage) = await new VolumeRecordStore(_api).ReadBothKindsAsync(cancellation, volumes.Contains);
 
         var withData = all.Where(service => Matters(service)
             && (service.Spec.PinnedNode() is not null || service.Spec.TaskTemplate.Sources().Any())).ToList();
@@ -50,6 +50,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             Secrets = secrets.Select(secret => secret.Spec.Name).ToHashSet(),
             FormerFiles = await FormerFilesAsync(deployment, services[true], configs, secrets, cancellation),
             VolumeRecords = records,
+            StorageRecords = storage,
             // Last, so that a deployment which has begun meanwhile shows.
             Releases = await new ReleaseStore(_api).ReadAsync(project, cancellation),
             HasSkepManagers = skepd is not null && !skepd.IsManagedByEngine(),

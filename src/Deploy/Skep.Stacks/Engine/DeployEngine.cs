@@ -128,8 +128,17 @@ public sealed class DeployEngine(DeployContext context)
                 (approved, isFinal) = (plan, false);
             }
             isFinal &= !await loop.ResumeAsync(cancellation);
-            if (!await LockAsync(leases, plan, options, cancellation) && isFinal)
-                return await new ReleaseRun(context, plan, cluster, options, leases, registries).RunAsync(cancellation);
+            if (await LockAsync(leases, plan, options, cancellation) || !isFinal)
+                continue;
+            var departures = new DepartureRun(context, plan, options, leases);
+            try
+            {
+                return await new ReleaseRun(context, plan, cluster, options, leases, registries, departures).RunAsync(cancellation);
+            }
+            finally
+            {
+                await departures.StampAsync(cancellation);
+            }
         }
     }
 

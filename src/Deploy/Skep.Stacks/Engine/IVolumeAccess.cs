@@ -18,4 +18,10 @@ public interface IVolumeAccess
     Task ResumeAsync(IReadOnlySet<string> volumes, CancellationToken cancellation);
 
     Task<CopyContent> InspectAsync(string volume, Types.Node node, CancellationToken cancellation);
+
+    /// <returns>False only if a volume or host folder is known to have no file that was changed since then.</returns>
+    Task<bool> MayHaveChangedAsync(Types.Mount storage, Types.Node node, DateTimeOffset since, CancellationToken cancellation);
+
+    /// <summary>Stores on the nodes what these records say. A failure is only reported.</summary>
+    Task ConfirmAsync(IReadOnlyList<string> records, CancellationToken cancellation);
 }

@@ -111,7 +111,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
                 if (Unconfirmed(deployment, cluster) is not { } record || options.IsDryRun
                     || context.Clock.GetElapsedTime(began) > ConfirmationTimeout)
                     return cluster;
-                context.Progress.Waiting($"waiting until the nodes have confirmed which copy of {record.Volume} is current");
+                context.Progress.Waiting($"waiting until the nodes have confirmed which copy of {record.Source ?? record.Volume} is current");
             }
             else if (access is not null && ResumedServices.In(cluster, paused) is { } resumed)
             {
@@ -135,8 +135,10 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         }
     }
 
+    /// <summary>The storage that the deployment would detach counts too, because its services may have left it already.</summary>
     private VolumeRecord? Unconfirmed(Deployment deployment, ClusterFacts cluster) => deployment.Services
-        .SelectMany(service => service.Data).Except(options.AbandonedVolumes).Select(cluster.VolumeRecords.GetValueOrDefault)
+        .Select(service => service.Spec).Concat(cluster.Services.Select(service => service.Spec)).SelectMany(spec => spec.Mounts())
+        .Where(mount => !options.AbandonedVolumes.Contains(mount.Source)).Select(mount => Departures.RecordOf(project, mount, cluster))
         .FirstOrDefault(record => record?.Doubt == VolumeDoubt.Unconfirmed
-            && cluster.FindNode(record.NodeId) is { Status.State: not NodeState.Down });
+            && (record.Source is not null || cluster.FindNode(record.NodeId) is { Status.State: not NodeState.Down }));
 }

@@ -15,7 +15,7 @@ namespace Skep.Stacks.Engine;
 /// </summary>
 /// <param name="before">The cluster as the plan saw it.</param>
 internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, ClusterFacts before,
-    DeployOptions options, Leases leases, Registries registries)
+    DeployOptions options, Leases leases, Registries registries, DepartureRun departures)
 {
     private readonly ReleaseStore _store = new(context.Api);
     private readonly VolumeRecordStore _volumes = new(context.Api, context.NewId);
@@ -37,11 +37,13 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         CommandException? unrelated;
         try
         {
+            await departures.BeginAsync();
             await _untried.BeginAsync(cancellation);
             unrelated = await ApplyAsync(cancellation);
             if (unrelated is null)
                 await _untried.PassAsync();
             await _routes.EndAsync(cancellation);
+            await departures.PassAsync();
             var left = plan.LeftUnfinished;
             if (release is not null)
                 await SaveAsync(
@@ -153,13 +155,15 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             if (ended is not null)
                 await SaveAsync(ended with { IsMixed = true, Removed = _releases.Latest!.Removed }, CancellationToken.None);
             var damaged = await _untried.FailAsync(cancellation);
+            await departures.FailAsync(before, _writer);
             await RestoreAsync(waits: !isInterrupted && !cancellation.IsCancellationRequested);
             // What ran before may itself have been half a release.
-            if (ended is not null && before.Releases.Latest?.IsUnfinished != true)
+            if (ended is not null && before.Releases.Latest?.IsUnfinished != true && departures.Kept.Count == 0)
                 await SaveAsync(ended, CancellationToken.None);
             await PruneAsync();
-            var state = UndoResult.Of(plan.Project, before, await ReadAsync(_releases.Current?.Content ?? plan.Release));
-            return new(string.Join(". ", [reason, state.Text, .. damaged]))
+            var after = await ReadAsync(_releases.Current?.Content ?? plan.Release);
+            var state = UndoResult.Of(plan.Project, before, after);
+            return new(string.Join(". ", [reason, state.Text, .. await departures.EndUndoAsync(after), .. damaged]))
             {
                 Details = details,
                 Differences = state.Differences,
@@ -189,16 +193,19 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
 
     private async Task RestoreAsync(bool waits)
     {
-        foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: true }))
+        var kept = departures.Kept;
+        var undone = _writer.Written.Except(kept.SelectMany(change => new[] { change.Step.Name, change.Former.Name })).ToHashSet();
+        foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: true }
+            && !kept.Exists(change => change.Step.Wanted.Data.Contains(volume.Name))))
         {
             await leases.KeepAsync(CancellationToken.None);
             await _volumes.WriteAsync(volume.Name, volume.OldRecord, CancellationToken.None);
         }
-        if (_writer.Written.Count > 0)
+        if (undone.Count > 0)
         {
             context.Progress.Report($"rolling back {plan.Project}");
             var cluster = await ReadAsync(plan.Release);
-            var undo = Planner.PlanUndo(plan, before, _writer.Written, cluster);
+            var undo = Planner.PlanUndo(plan, before, undone, cluster);
             await new Rollout(context, undo, cluster, _writer, leases, options.Timeout).UndoAsync(waits);
         }
         if (before.Services.Count == 0)

@@ -37,6 +37,8 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
                 failures[volume.Name] = string.Join("; ", reasons);
             else if (plan.Cluster.VolumeRecords.ContainsKey(volume.Name))
                 await new VolumeRecordStore(context.Api).WriteAsync(volume.Name, record: null, cancellation);
+            else if (volume.Unasked.Count == 0)
+                await new VolumeRecordStore(context.Api).DeleteStorageAsync(volume.Name, cancellation);
         }
         return failures;
     }

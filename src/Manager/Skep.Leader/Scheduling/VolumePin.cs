@@ -28,10 +28,17 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         if (spec.Container is not { Mounts: { Count: > 0 } mounts } || CopiesVolumes(service))
             return null;
         VolumePin? pin = null;
+        foreach (var mount in mounts)
+        {
+            // A storage record names no node. It only blocks.
+            if (StorageNameOf(service, mount) is { } name
+                && Read(state, "", name, RecordLabels.Storage) is { } storage && At(mount, storage).BlocksTasks)
+                pin = new(storage with { Hostname = string.Concat(mount.Source.Where(letter => !char.IsWhiteSpace(letter))) }, pin);
+        }
         for (var i = mounts.Count - 1; i >= 0; i--)
         {
             if (CanHaveRecord(mounts[i]) && Find(state, service.Namespace, mounts[i].Source) is { } record)
-                pin = new(record, pin);
+                pin = new(At(mounts[i], record), pin);
         }
         return pin;
     }
@@ -49,7 +56,13 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     }
 
     public static bool MayApplyTo(TaskSpec spec) =>
-        spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(CanHaveRecord);
+        spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(mount => CanHaveRecord(mount) || HoldsData(mount));
+
+    /// <returns>The name of the storage record that a project's mount may have; null if it can have none.</returns>
+    public static string? StorageNameOf(Annotations service, Mount mount) =>
+        service.Namespace.Length == 0 && !CanHaveRecord(mount) && HoldsData(mount) && service.Label(DockerLabels.Stack) is { } project
+            ? Departure.NameOf(project, mount.Source)
+            : null;
 
     public static bool IsRecord(Config? config) => VolumeRecord.Parse(config?.Spec?.Annotations?.Labels) is not null;
 
@@ -59,6 +72,16 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         return mount.Type == Mount.Types.Type.Volume
             && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options, mount.VolumeOptions?.Labels);
     }
+
+    private static bool HoldsData(Mount mount) => Departure.AppliesTo(
+        mount.Type switch { Mount.Types.Type.Bind => "bind", Mount.Types.Type.Volume => "volume", _ => "" },
+        mount.Source, mount.Readonly, mount.VolumeOptions?.DriverConfig?.Options, mount.VolumeOptions?.Labels);
+
+    /// <summary>Storage that was left blocks only the writers at its former path. Others may copy its data.</summary>
+    private static VolumeRecord At(Mount mount, VolumeRecord record) =>
+        record is { Doubt: VolumeDoubt.Left, Left: { } left } && (mount.Readonly || mount.Target != left.Target)
+            ? record with { Doubt = VolumeDoubt.None }
+            : record;
 
     /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>
     private static bool CopiesVolumes(Annotations service) =>
@@ -75,9 +98,9 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     }
 
     /// <summary>Only the config with the record's own name counts, so a volume never has two records.</summary>
-    private static VolumeRecord? Read(ClusterState state, string space, string volume)
+    private static VolumeRecord? Read(ClusterState state, string space, string volume, string kind = RecordLabels.Volume)
     {
-        var config = state.Configs.ByName(FullName.Of(RecordLabels.NameOf(volume, RecordLabels.Volume), space));
+        var config = state.Configs.ByName(FullName.Of(RecordLabels.NameOf(volume, kind), space));
         return VolumeRecord.Parse(config?.Spec.Annotations.Labels) is { } record && record.Volume == volume ? record : null;
     }
 }

@@ -24,7 +24,7 @@ public sealed record PendingCheck(string Volume, bool IsUrgent, bool IsBusy)
         bool IsDue(VolumeRecord record) => record.Doubt == VolumeDoubt.Unconfirmed
             || (record.IsStamped && returned.Contains(record.NodeId) && IsUsable(state.Nodes.GetValueOrDefault(record.NodeId)))
             || record.Unchecked.Names.Any(host => usable.Value.Contains(host))
-            || (!state.Nodes.ContainsKey(record.NodeId) && usable.Value.Contains(record.Hostname));
+            || (record.Source is null && !state.Nodes.ContainsKey(record.NodeId) && usable.Value.Contains(record.Hostname));
         return
         [
             .. from config in state.Configs.Values
@@ -35,7 +35,8 @@ public sealed record PendingCheck(string Volume, bool IsUrgent, bool IsBusy)
                let lease = state.Configs.ByName(RecordLabels.NameOf(volume, $"data.{RecordLabels.Lease}"))
                select new PendingCheck(
                    volume,
-                   IsUrgent: record.Doubt == VolumeDoubt.Unconfirmed && IsUsable(state.Nodes.GetValueOrDefault(record.NodeId)),
+                   IsUrgent: record.Doubt == VolumeDoubt.Unconfirmed
+                       && (record.Source is not null || IsUsable(state.Nodes.GetValueOrDefault(record.NodeId))),
                    IsBusy: now - lease?.Meta?.UpdatedAt?.ToDateTimeOffset() < s_leaseAge),
         ];
     }

@@ -19,7 +19,8 @@ public static class RestoredRecords
             if (store.Read(state => decide(state).ToList()) is [_, ..] mutations)
                 store.Apply(new() { Format = 1, Time = SwarmTime.ToLog(now), Mutations = { mutations } });
         }
-        Apply(state => Recorded(state).Concat(Unrecorded(state, newId)).Concat(Leases(state))
+        Apply(state => Recorded(state).Concat(Unrecorded(state, newId))
+            .Concat(RestoredStorage.Unconfirmed(state, newId)).Concat(Leases(state))
             .Select(config => new Mutation { PutConfig = new() { Config = config } }));
         Apply(StopStartingTasks);
     }
@@ -46,7 +47,7 @@ public static class RestoredRecords
         foreach (var config in state.Configs.Values.OrderBy(config => config.Id, StringComparer.Ordinal))
         {
             var record = VolumeRecord.Parse(config.Spec.Annotations.Labels, config.Meta?.UpdatedAt?.ToDateTimeOffset());
-            if (record is null || IsSkeps(record.Volume) || shared.Contains(record.Volume))
+            if (record is not { Source: null } || IsSkeps(record.Volume) || shared.Contains(record.Volume))
                 continue;
             var changed = config.Clone();
             changed.Spec.Annotations.Labels.MergeFrom((record with { Doubt = VolumeDoubt.Unconfirmed }).ToLabels());

@@ -15,6 +15,8 @@ internal static class CopyConditions
         let user = facts.Data.Volumes.FirstOrDefault(volume => volume.Name == record.Volume)
         // A failed first deployment leaves no service, and its error has said what to do.
         where user is not null || record.FirstStart != FirstStart.Failed
+        // A storage record, or a volume that was left, is a problem only for the services that wait for it.
+        where record.Source is null && (user is not null || record.Doubt != VolumeDoubt.Left)
         let service = user is null ? null : facts.ServicesById[user.ServiceId]
         // A service that waits for the volume has this problem already.
         let waiting = facts.Causes[service?.Id ?? ""].FirstOrDefault(problem => problem.Cause == s_inDoubt)
@@ -25,7 +27,9 @@ internal static class CopyConditions
     public static Problem? DoubtOf(string volume, ServiceRow service, IEnumerable<ConfigRow> configs)
     {
         var name = RecordLabels.NameOf(volume, RecordLabels.Volume) + HealthFacts.Split(service.Name).Suffix;
-        return RecordsIn(configs.Where(config => config.Name == name)).FirstOrDefault() is { Doubt: not VolumeDoubt.None } record
+        var storage = RecordLabels.NameOf(volume, RecordLabels.Storage);
+        var records = RecordsIn(configs.Where(config => config.Name == name || config.Name == storage));
+        return records.FirstOrDefault(record => record.Doubt != VolumeDoubt.None) is { } record
             ? ProblemOf(record, Subject.Of(service))
             : null;
     }

@@ -66,6 +66,9 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
     /// <summary>Volumes on a file server, which are the same on every host.</summary>
     public Dictionary<string, VolumeCopy> SharedVolumes { get; } = [];
 
+    /// <summary>The paths that every host has. A host keeps their contents among its volumes.</summary>
+    public HashSet<string> HostFolders { get; } = [];
+
     /// <summary>Returns null for a container that is healthy at once.</summary>
     public Func<Container, Startup?> StartupOf { get; set; } = _ => null;
 

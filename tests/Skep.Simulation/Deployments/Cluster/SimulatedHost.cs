@@ -142,7 +142,7 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     public bool CanPull(string image) =>
         cluster.Loop.Now >= RegistryStartsAt || !image.StartsWith(Docker.BuiltInRegistry.Address, StringComparison.Ordinal);
 
-    public bool HasPath(string path) => path == VolumesPath
+    public bool HasPath(string path) => path == VolumesPath || cluster.HostFolders.Contains(path)
         || (!cluster.DeniesVolumes && Volumes.Keys.Any(volume => path == $"{VolumesPath}/{volume}"));
 
     /// <summary>Engines create a missing volume without a word.</summary>

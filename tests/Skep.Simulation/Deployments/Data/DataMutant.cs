@@ -10,7 +10,7 @@ namespace Skep.Simulation.Deployments.Data;
 /// <summary>A bug in how the data's history is kept. This base class injects none.</summary>
 internal class DataMutant : VolumeMutant
 {
-    public static IReadOnlyDictionary<string, Func<Mutant>> Kinds { get; } = new Dictionary<string, Func<Mutant>>
+    public static IReadOnlyDictionary<string, Func<Mutant>> Kinds { get; } = new Dictionary<string, Func<Mutant>>(StorageMutant.Kinds)
     {
         [nameof(TrustsRestoredRecords)] = () => new TrustsRestoredRecords(),
         ["HidesPlainContainers"] = () => new OfHelpers(Invariant.CurrentWrites,

@@ -275,6 +275,8 @@ internal sealed class DataSequence
     {
         await _loop.Delay(TimeSpan.FromSeconds(returned is null ? 40 : 1));
         var pending = PendingCheck.In(_cluster.State, new HashSet<string> { returned?.NodeId ?? "" }, _cluster.Clock.Wall);
+        if (pending.Any(check => check.Volume == Docker.Departure.NameOf(ShopFile.Name, ShopFile.Media)))
+            await _user.TryAsync($"volume confirm {Docker.Departure.NameOf(ShopFile.Name, ShopFile.Media)}");
         // With stock managers, the user runs the command.
         return IsStock || pending.Count > 0 ? (await _user.TryAsync($"volume confirm {Data}")).Outcome : null;
     }

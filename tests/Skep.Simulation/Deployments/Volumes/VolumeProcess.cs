@@ -29,6 +29,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     /// <summary>Gets each line that the command prints.</summary>
     public Action<string>? OnLine { get; init; }
 
+    public Docker.Access.Permit Permit { get; init; } = Docker.Access.Permit.All;
+
     public Outcome Outcome { get; private set; }
 
     public string Error { get; private set; } = "";
@@ -113,7 +115,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
         await HangIfKilledAsync();
-        var response = await world.Mutant.SendAsync(request, world.Api.SendAsync);
+        var response = await world.Mutant.SendAsync(request with { Permit = Permit }, world.Api.SendAsync);
         // Renewals of leases would be most of the steps.
         if (request.IsWrite && !request.Body.Contains(".lease", StringComparison.Ordinal))
             Step($"{request.Method} {request.Path} {(response.IsSuccess ? "" : response.Body.Trim())}");

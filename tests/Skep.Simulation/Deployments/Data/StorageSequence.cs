@@ -1,0 +1,285 @@
+using Skep.Docker;
+using Skep.Docker.Access;
+using Skep.Leader.Volumes;
+using Skep.Planning.Releases;
+using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Users;
+using Skep.Simulation.Deployments.Volumes;
+using Skep.Simulation.Engine;
+using Skep.Stacks.Engine;
+using Skep.Volumes;
+using Skep.Volumes.Generations;
+
+namespace Skep.Simulation.Deployments.Data;
+
+/// <summary>
+/// A database goes between volumes, host folders and shared storage. The user copies its data and abandons the former
+/// storage. Nobody else decides anything, so no later command may return it there.
+/// </summary>
+internal sealed class StorageSequence
+{
+    private const int Steps = 7;
+
+    private static readonly Permit s_deployer = Permit.Parse($"deployer:{StorageFile.Name}");
+
+    private readonly int _seed;
+    private readonly Random _random;
+    private readonly EventLoop _loop = new();
+    private readonly FaultCount _counts = new();
+    private readonly StorageMutant _mutant;
+    private readonly SimulatedCluster _cluster;
+    private readonly VolumeWorld _world;
+    private readonly StorageReferee _referee;
+
+    /// <summary>The saved states, each with the storage that it knows to have been used.</summary>
+    private readonly List<(byte[] State, List<string> Used)> _states = [];
+    private List<string> _used = [];
+    private StorageFile _file;
+
+    public StorageSequence(int seed, StorageMutant mutant, TextWriter? trace = null)
+    {
+        (_seed, _random, _mutant) = (seed, new Random(seed), mutant);
+        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace));
+        mutant.Attach(_cluster);
+        _world = new(_cluster, IsStock, mutant, Violate);
+        _referee = new(_world, Violate);
+        _file = new(Pick(StorageFile.All));
+    }
+
+    private bool IsStock => _seed % 5 == 4;
+
+    private bool IsOnVolume => StorageFile.Volumes.Contains(_file.Storage);
+
+    private SimulatedHost Home => _cluster.Hosts.Single(host => host.Name == StorageFile.Host);
+
+    public SequenceResult Run()
+    {
+        _loop.RunToEnd(LiveAsync, TimeSpan.FromHours(6));
+        return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--storage" };
+    }
+
+    private async Task LiveAsync()
+    {
+        await _cluster.StartAsync();
+        _cluster.HostFolders.UnionWith(StorageFile.All.Where(storage => storage[0] == '/'));
+        foreach (var storage in StorageFile.Shared)
+            _cluster.SharedVolumes[storage] = new(storage, _cluster.Hosts[0]);
+        _referee.Start();
+        Require(await DeployAsync(_file));
+        for (var step = 0; step < Steps; step++)
+        {
+            _used = [.. _used.Union([_file.Storage])];
+            _states.Add((_cluster.SaveState(), _used));
+            await StepAsync(step == 0 ? 0 : _random.Next(11));
+            await ConfirmAsync();
+            if (_referee.Data?.Name != _file.Storage)
+                Violate(Invariant.NoFlag, $"the database does not run on {_file.Storage}");
+        }
+        if (IsOnVolume && !IsStock)
+            await DeleteAfterMoveAsync();
+    }
+
+    private Task StepAsync(int kind) => kind switch
+    {
+        0 or 1 => LeaveAsync(),
+        // The explanation of a crash on stock managers does not stay on the simulation's thread.
+        2 or 3 when !IsStock => FailToLeaveAsync(),
+        4 => LeaveKilledAsync(),
+        5 or 6 => DeployFormerFileAsync(),
+        7 or 8 when !IsStock => RestoreStateAsync(),
+        9 when IsOnVolume => MoveThereAndBackAsync(),
+        _ => RollBackAsync(),
+    };
+
+    /// <returns>The file with other storage, to which the user has copied the data.</returns>
+    private async Task<StorageFile> CopyAsync()
+    {
+        var next = _file with { Storage = Pick([.. StorageFile.All.Except([_file.Storage])]), Setting = _file.Setting + 1 };
+        _cluster.Trace.Note($"cp -a {_file.Storage} {next.Storage}");
+        _referee.ReadOnly = _referee.Data;
+        _world.Disks.Replace(Home.EnsureVolume(next.Storage), _referee.ReadOnly!.Writes);
+        await _loop.Delay(TimeSpan.FromSeconds(5));
+        return next;
+    }
+
+    private async Task FinishLeavingAsync(StorageFile next)
+    {
+        var byDeployer = IsOnVolume && StorageFile.Volumes.Contains(next.Storage) && !IsStock && _random.Next(2) == 0;
+        Require(await DeployAsync(next, abandoned: _file.Storage, byDeployer));
+        (_file, _referee.ReadOnly) = (next, null);
+    }
+
+    private async Task LeaveAsync() => await FinishLeavingAsync(await CopyAsync());
+
+    private async Task FailToLeaveAsync()
+    {
+        var next = await CopyAsync();
+        _referee.IsIdle = _random.Next(2) == 0;
+        var target = Home.Volumes[next.Storage];
+        var changed = _world.Disks.StateOf(target).Changed;
+        var failed = await DeployAsync(next with { Broken = Pick(["db", "web", "web"]) }, abandoned: _file.Storage);
+        _referee.IsIdle = false;
+        if (_world.Disks.StateOf(target).Changed == changed)
+        {
+            if (_referee.Data?.Name != _file.Storage)
+                Violate(Invariant.NoFlag, $"{next.Storage} took no write, but the deployment was not undone: {failed.Error}");
+            _referee.ReadOnly = null;
+            return;
+        }
+        await RunAsync("rollback", (engine, options, token) => engine.RollBackAsync(StorageFile.Name, null, options, token));
+        await FinishLeavingAsync(next);
+    }
+
+    private async Task LeaveKilledAsync()
+    {
+        var next = await CopyAsync();
+        await DeployAsync(next, abandoned: _file.Storage, killedAfter: _random.Next(1, 6));
+        await _loop.Delay(TimeSpan.FromSeconds(70));
+        await (_random.Next(2) == 0
+            ? UndoAsLeaderAsync()
+            : RunAsync("rollback", (engine, options, token) => engine.RollBackAsync(StorageFile.Name, null, options, token)));
+        await FinishLeavingAsync(next);
+    }
+
+    private async Task UndoAsLeaderAsync()
+    {
+        var configs = _cluster.State.Configs.Values.Select(config => config.Spec).ToList();
+        var digest = configs.Select(config => config.Annotations.Labels.GetValueOrDefault(LeaseLabels.Release)).Max();
+        foreach (var lease in configs.Where(config => config.Annotations.Name.EndsWith(".lease", StringComparison.Ordinal)))
+            await _world.Api.SendAsync(new("DELETE", $"/configs/{lease.Annotations.Name}"));
+        await new VolumeProcess(_world, "the leader's undo").RunAsync(async (context, token) =>
+            context.Report((await new ReleaseRecovery(context.Deploy, StorageFile.Name).RunAsync(digest ?? "", token)).Text));
+    }
+
+    private async Task RollBackAsync()
+    {
+        Release? target = null;
+        var rollback = await RunAsync("rollback", async (engine, options, token) =>
+        {
+            target = Pick([.. (await engine.ReleasesAsync(StorageFile.Name, token)).All.Where(one => one.Outcome == Release.Succeeded)]);
+            options = options with { AbandonedVolumes = _mutant.AbandonedByRollback.ToHashSet() };
+            await engine.RollBackAsync(StorageFile.Name, target.Number, options, token);
+        });
+        if (target!.FindService("app_db")!.Spec.TaskTemplate.ContainerSpec!.Mounts![0].Source == _file.Storage)
+            Require(rollback);
+        else
+            CheckAdvice(rollback);
+    }
+
+    /// <summary>An old branch, perhaps after the project was removed.</summary>
+    private async Task DeployFormerFileAsync()
+    {
+        var former = _file with { Storage = Pick(_used) };
+        if (_random.Next(3) == 0)
+            await RemoveServicesAsync();
+        CheckAdvice(await DeployAsync(former, byDeployer: !IsStock && _random.Next(2) == 0));
+        Require(await DeployAsync(_file));
+    }
+
+    private async Task RestoreStateAsync()
+    {
+        _cluster.Trace.Note("skep cluster restore");
+        _counts.Add("cluster restore");
+        (var state, _used) = Pick(_states);
+        await _cluster.RestoreStateAsync(state, store => RestoredRecords.Unconfirm(store, _cluster.Clock.Wall, _cluster.NewId));
+        await ConfirmAsync();
+        if (_random.Next(2) == 0)
+            CheckAdvice(await DeployAsync(_file with { Storage = Pick(_used) }));
+        Require(await DeployAsync(_file));
+    }
+
+    private async Task MoveThereAndBackAsync()
+    {
+        await VolumeAsync($"move {_file.Storage} h3 --replace", killedAfter: _random.Next(14, 26));
+        await _loop.Delay(TimeSpan.FromSeconds(30));
+        Require(await VolumeAsync($"move {_file.Storage} {StorageFile.Host}"));
+    }
+
+    private async Task DeleteAfterMoveAsync()
+    {
+        var volume = _file.Storage;
+        Require(await VolumeAsync($"move {volume} h3 --replace"));
+        await RemoveServicesAsync();
+        Require(await VolumeAsync($"rm {volume}"));
+        _referee.IsDeleted = true;
+        await DeployAsync(_file, byDeployer: true);
+        Require(await VolumeAsync($"rm {volume} --node {StorageFile.Host}"));
+        Require(await DeployAsync(_file, byDeployer: true));
+    }
+
+    private async Task RemoveServicesAsync()
+    {
+        _cluster.Trace.Note("docker service rm app_web app_db");
+        foreach (var service in (string[])["app_web", "app_db"])
+            await _world.Api.SendAsync(new("DELETE", $"/services/{service}"));
+        await _loop.Delay(TimeSpan.FromSeconds(20));
+    }
+
+    /// <summary>Does what the leader's background job does, and leaves time for tasks to start.</summary>
+    private async Task ConfirmAsync()
+    {
+        await _loop.Delay(TimeSpan.FromSeconds(10));
+        if (PendingCheck.In(_cluster.State, new HashSet<string>(), _cluster.Clock.Wall) is [_, ..] pending)
+        {
+            await new VolumeProcess(_world, "volume confirm").RunAsync((context, token) =>
+                new VolumeConfirmation(context).RunAsync(pending.Select(check => check.Volume), token));
+        }
+        await _loop.Delay(TimeSpan.FromSeconds(20));
+    }
+
+    private Task<VolumeProcess> DeployAsync(StorageFile file, string? abandoned = null, bool byDeployer = false, int killedAfter = 0) =>
+        RunAsync($"deploy {file} {abandoned} {(byDeployer ? "as a deployer" : "")}", (engine, options, token) =>
+        {
+            options = options with
+            {
+                AbandonedVolumes = new[] { abandoned }.OfType<string>().ToHashSet(),
+                Volumes = byDeployer ? null : options.Volumes,
+            };
+            return engine.DeployAsync(file.ToDeployment(), options, token);
+        }, byDeployer ? s_deployer : Permit.All, killedAfter);
+
+    private Task<VolumeProcess> VolumeAsync(string command, int killedAfter = 0) =>
+        StartAsync($"volume {command}", (context, token) => VolumeCommands.RunAsync($"volume {command}", context, token), null, killedAfter);
+
+    private Task<VolumeProcess> RunAsync(
+        string name, Func<DeployEngine, DeployOptions, CancellationToken, Task> command, Permit? permit = null, int killedAfter = 0) =>
+        StartAsync(name, (context, token) =>
+            command(new(context.Deploy), new() { Timeout = context.Timeout, Volumes = new VolumeAccess(context) }, token),
+            permit, killedAfter);
+
+    private async Task<VolumeProcess> StartAsync(
+        string name, Func<VolumeContext, CancellationToken, Task> command, Permit? permit, int killedAfter)
+    {
+        var process = new VolumeProcess(_world, name)
+        {
+            Permit = permit ?? Permit.All,
+            FaultAfter = killedAfter,
+            Fault = running => running.Kill(),
+        };
+        await process.RunAsync(command);
+        _counts.Add($"{name.Split(' ')[0]}: {process.Outcome}".ToLowerInvariant());
+        return process;
+    }
+
+    private void Require(VolumeProcess process)
+    {
+        if (process.Outcome != Outcome.Succeeded)
+            Violate(Invariant.NoFlag, process.Error);
+    }
+
+    /// <summary>What an error says about keeping the data must name the storage that has it.</summary>
+    private void CheckAdvice(VolumeProcess process)
+    {
+        var advice = process.Error.Split(". ").Where(sentence => sentence.StartsWith("To keep the data", StringComparison.Ordinal));
+        if (advice.FirstOrDefault(sentence => !sentence.Contains(_file.Storage, StringComparison.Ordinal)) is { } wrong)
+            Violate(Invariant.SafeAdvice, $"the data is in {_file.Storage}, but the advice is: {wrong}");
+    }
+
+    private void Violate(string invariant, string message)
+    {
+        if (_mutant.Counts(invariant))
+            _loop.Fail(invariant, message);
+    }
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+}
