@@ -31,13 +31,20 @@ internal sealed class UntriedVolumes(DeployContext context, DeployPlan plan, Clu
         if (!IsWatching)
             return;
         var services = plan.Services.Where(step => !step.IsSkipped).Select(step => step.Wanted with { Spec = step.Spec }).ToList();
-        _watch = new(context, services, await EarlierTasksAsync(cancellation));
+        var ended = before.Tasks.SelectMany(tasks => tasks).Where(task => task.HasEnded()).ToList();
+        var unwatched = await UnwatchedAsync(ended, cancellation);
+        // The first start is over once a task has been up for long enough, whatever becomes of it or its successors.
+        var proven = await new ProvenTasks(context, ProvenTime).FindAsync(unwatched.Where(task => task.JobIteration is null), cancellation);
+        unwatched.RemoveAll(task => proven.Exists(first =>
+            first.ServiceID == task.ServiceID && first.CreatedAt?.ToDateTimeOffset() <= task.CreatedAt?.ToDateTimeOffset()));
+        _watch = new(context, services, ended.Except(unwatched).Select(task => task.ID).ToHashSet());
         _began = context.Clock.GetTimestamp();
         await CheckAsync(before.Services, before.Tasks);
 
         var inherited = plan.Volumes.Where(volume => volume is { IsUntried: true, ChangesRecord: false })
             .Select(volume => volume.Name).ToList();
-        await SettleAsync(inherited.Where(volume => _watch.Start.IsUpSince(volume, before.Time - ProvenTime)), FirstStart.Passed);
+        bool HasPassed(string volume) => _watch.Start.IsUpSince(volume, before.Time - ProvenTime) || AreProven(volume, proven);
+        await SettleAsync(inherited.Where(HasPassed), FirstStart.Passed);
         bool WouldBeStopped(FirstTask first) => inherited.Contains(first.Volume)
             && plan.Services.Any(step => step.Name == first.Service.Name && step.RestartsTasks);
         if (await WhileStartingAsync(_watch, WouldBeStopped, cancellation) is { } stuck)
@@ -92,18 +99,23 @@ internal sealed class UntriedVolumes(DeployContext context, DeployPlan plan, Clu
 
     private static string Describe(FirstTask crash) => $"{crash.Service.Name} failed during its first start on {crash.Volume}";
 
-    /// <summary>The IDs of the tasks that had ended already, except on data that a killed command had just provided.</summary>
-    private async Task<HashSet<string>> EarlierTasksAsync(CancellationToken cancellation)
+    private bool AreProven(string volume, List<Types.Task> proven) =>
+        before.Services.Where(service => !service.Spec.IsJob() && service.Spec.TaskTemplate.WrittenSources().Contains(volume)).ToList()
+            is [_, ..] writers
+        && writers.TrueForAll(writer => proven.Exists(task => task.ServiceID == writer.ID && task.Spec.WrittenSources().Contains(volume)));
+
+    /// <summary>The tasks that have ended on data that a killed command had just provided.</summary>
+    private async Task<List<Types.Task>> UnwatchedAsync(List<Types.Task> ended, CancellationToken cancellation)
     {
-        var ended = before.Tasks.SelectMany(tasks => tasks).Where(task => task.HasEnded()).ToList();
+        var unwatched = new List<Types.Task>();
         foreach (var volume in plan.Volumes.Where(volume => volume is { IsUntried: true, ChangesRecord: false }))
         {
             var config = await context.Api.ConfigRecords.FindAsync(volume.NewRecord!.ConfigName, cancellation);
             var since = config?.UpdatedAt?.ToDateTimeOffset();
-            ended.RemoveAll(task => task.UpdatedAt?.ToDateTimeOffset() - since is { Ticks: > 0 } age && age < UnwatchedTime
-                && task.Spec.WrittenSources().Contains(volume.Name));
+            unwatched.AddRange(ended.Where(task => task.UpdatedAt?.ToDateTimeOffset() - since is { Ticks: > 0 } age && age < UnwatchedTime
+                && task.Spec.WrittenSources().Contains(volume.Name)));
         }
-        return [.. ended.Select(task => task.ID)];
+        return unwatched;
     }
 
     /// <returns>A task that is still starting at the timeout.</returns>

@@ -44,6 +44,12 @@ public sealed class Task : StoredObject
         Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete or TaskState.Failed
         || Status.ContainerStatus?.ContainerID is { Length: > 0 };
 
+    /// <summary>
+    /// Whether it has ended after it was running, and so had passed any health check. A failure leaves the message of
+    /// the last state that the engine had reached.
+    /// </summary>
+    public bool WasUp() => Status is { State: TaskState.Complete } or { State: TaskState.Failed, Message: "started" };
+
     /// <summary>Whether the managers want it to run now.</summary>
     public bool IsWanted() => DesiredState is TaskState.Ready or TaskState.Running or TaskState.Complete;
 

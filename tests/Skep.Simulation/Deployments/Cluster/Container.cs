@@ -91,7 +91,7 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         if (State == TaskState.Failed)
             Volumes.ForEach(copy => copy.HasSeenCrash = true);
         var now = SwarmTime.ToWire(cluster.Clock.Wall);
-        var status = new Wire.TaskStatus { State = State, Err = _error, Timestamp = now };
+        var status = new Wire.TaskStatus { State = State, Err = _error, Timestamp = now, Message = Shape is null ? "" : "started" };
         cluster.Loop.Start(() => cluster.Manager.SubmitAsync(new TaskStatusReport(_nodeId, [new(task.Id, status)])));
     }
 
