@@ -11,6 +11,10 @@ public sealed class VolumeAccess(VolumeContext context) : IVolumeAccess
     public Task ResumeAsync(IReadOnlySet<string> volumes, CancellationToken cancellation) =>
         new PauseRecovery(context).RunAsync(volumes, cancellation);
 
+    public Task MoveFilesAsync(
+        IReadOnlyList<Planning.Databases.FileMove> moves, Types.Node node, Action committing, CancellationToken cancellation) =>
+        new Databases.FileMoveRun(context, moves, node).RunAsync(committing, cancellation);
+
     public async Task<CopyContent> InspectAsync(string volume, Types.Node node, CancellationToken cancellation)
     {
         try

@@ -1,4 +1,5 @@
 using Skep.Stacks.Records;
+using Skep.Volumes.Databases;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 
@@ -70,6 +71,8 @@ internal sealed class VolumeCommand(VolumeContext context, string activity) : IA
         foreach (var plan in plans)
             _plans.Add(await plan.RefreshAsync(context.Api, Token));
         await _places.RefuseOneOffsAsync(Volumes, Token);
+        foreach (var plan in _plans)
+            await new JournalGuard(context).CheckStopAsync(plan, newData?.Keys ?? [], Token);
         _wereRunning = await _places.AreRunningAsync(Services, Token);
 
         (Phase, _stoppingAt) = (VolumePhase.Stopped, context.Clock.GetTimestamp());

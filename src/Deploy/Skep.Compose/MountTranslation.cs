@@ -1,6 +1,7 @@
 using Skep.Compose.Folders;
 using Skep.Compose.Model;
 using Skep.Docker;
+using Skep.Planning.Databases;
 using Skep.Planning.Specs;
 using Mount = Skep.Docker.Types.Mount;
 
@@ -115,6 +116,9 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         {
             case (_, ShippedPath shipped):
                 new ShippedFiles(context, container).Add(shipped, mounted, targets);
+                break;
+            case (_, DataFile { IsNewDatabase: true } file) when !mounted.ReadOnly:
+                context.Refuse("volumes", DatabaseFiles.Refusal(file.Name, mounted.Target));
                 break;
             case (_, DataFolder folder):
                 AddData(folder, mounted);

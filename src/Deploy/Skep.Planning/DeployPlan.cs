@@ -42,6 +42,9 @@ public sealed record DeployPlan
     /// <summary>What is recorded of them, once the deployment has succeeded.</summary>
     public IReadOnlyList<DepartureStep> Departures { get; init; } = [];
 
+    /// <summary>The data files that it takes into folders.</summary>
+    public IReadOnlyList<Databases.FileMove> FileMoves { get; init; } = [];
+
     /// <summary>Volumes whose place the plan has guessed. Ask the nodes for them, and plan again.</summary>
     public IReadOnlyList<string> VolumesToSearch { get; init; } = [];
 
@@ -117,6 +120,7 @@ public sealed record DeployPlan
     private IEnumerable<string> Summary() =>
     [
         .. Services.Where(step => step.IsChange).Select(step => $"{step.Action} {step.Name} {string.Join(' ', step.Changes)}"),
+        .. FileMoves.Select(move => $"copy {move}"),
         .. Removed.Select(service => $"remove {service.Spec.Name}"),
         .. Volumes.Select(volume => $"{volume.State} {volume.Name} {volume.Hostname}"),
     ];

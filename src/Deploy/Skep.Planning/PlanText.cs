@@ -22,6 +22,11 @@ public static partial class PlanText
             yield return $"use     {managers}  (skep had drained them; the project needs tasks on managers)";
         foreach (var job in plan.RunningMigrations)
             yield return $"wait    {job.Spec.Name}  (its last run has not ended)";
+        foreach (var move in plan.FileMoves)
+        {
+            yield return $"copy    {move}";
+            yield return $"{Indent}with its journals; running tasks are frozen and then killed. This cannot be rolled back";
+        }
         foreach (var line in plan.Services.SelectMany(step => LinesOf(step, plan.Release.IsAddon)))
             yield return line;
         foreach (var service in plan.Removed)

@@ -33,7 +33,9 @@ public static class Planner
         deployment = deployment with { Services = services };
 
         options = Departures.WithAbandoned(options, deployment, cluster);
-        var placement = VolumePlacement.Of(deployment, cluster, options);
+        var files = new Databases.FileMoves(deployment, cluster, options);
+        findings.AddRange(files.Refusals);
+        var placement = VolumePlacement.Of(files.Placed(deployment), cluster, options);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         steps = DependentRestarts.Add(steps);
         if (!deployment.IsAddon)
@@ -50,7 +52,8 @@ public static class Planner
         var left = PartialRelease.LeftUnfinished(release, last?.Content, cluster);
         findings.AddRange(left.Select(service => new Finding(service,
             "it stays as an interrupted release has left it. To settle that, deploy the whole project or roll back", IsRefusal: false)));
-        var volumes = placement.Volumes.Select(volume => deployment.IsAddon ? volume : FirstStarts.Mark(volume, options));
+        var volumes = placement.Volumes
+            .Select(volume => deployment.IsAddon || files.Fills(volume) ? volume : FirstStarts.Mark(volume, options));
         var plan = new DeployPlan
         {
             Release = release,
@@ -64,9 +67,10 @@ public static class Planner
             RunningMigrations = RunningMigrations(deployment, steps, removed, cluster),
             Volumes =
             [
-                .. volumes.Concat(DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings))
+                .. volumes.Concat(DetachedVolumes.Of(deployment, steps, removed, cluster, files.Leaving(options), findings))
                     .Select(volume => volume with { WasEmpty = options.EmptyVolumes.Contains(volume.Name) }),
             ],
+            FileMoves = files.All,
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),

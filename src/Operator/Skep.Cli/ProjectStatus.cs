@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Client.View;
+using Skep.Operations;
+using Skep.Operations.Monitoring;
 using Skep.View;
 using Skep.View.Health;
 
@@ -13,9 +15,10 @@ internal static class ProjectStatus
     public static async Task<ApplicationDetails?> FindAsync(DockerApi api, string project, CancellationToken cancellation) =>
         await (await ClusterViews.OpenAsync(api, cancellation, isFresh: true)).ApplicationAsync(project, cancellation);
 
-    public static async Task ShowAsync(DockerApi api, string project, bool isJson, CancellationToken cancellation)
+    public static async Task ShowAsync(OperationContext context, DockerApi api, string project, bool isJson, CancellationToken cancellation)
     {
         var found = await FindAsync(api, project, cancellation) ?? throw new CommandException($"no such project: {project}. See: docker stack ls");
+        found = await new JournalProblems(context, api).AddToAsync(found, cancellation);
         if (isJson)
         {
             var json = HealthOutput.AddTo(new JsonObject { ["project"] = project, ["release"] = found.Row.Release?.Number },

@@ -65,7 +65,7 @@ internal static class StatusCommand
             switch (result)
             {
                 case StatusResult.OfProject one:
-                    await ProjectStatus.ShowAsync(api, one.Name, isJson, cancellation);
+                    await ProjectStatus.ShowAsync(arguments.Context(), api, one.Name, isJson, cancellation);
                     break;
                 case StatusResult.Current current:
                     Show(current.Status, isJson);

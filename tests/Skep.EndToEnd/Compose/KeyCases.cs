@@ -26,7 +26,7 @@ public static class KeyCases
         chown 70:71 single.conf; chmod 640 single.conf
         : >uploads/.gitkeep; chown 1000:1000 out
         [ -e seeded/app.ini ] || { echo first >seeded/app.ini; chown -R 70:71 seeded; }
-        [ -e app.db ] || { : >app.db; echo first >app.ini; chown 70:71 app.db app.ini; chmod 600 app.ini; }
+        [ -e acme.json ] || { : >acme.json; echo first >app.ini; chown 70:71 acme.json app.ini; chmod 600 app.ini; }
         echo FROM_DOTENV=s3cret >.env; echo "FROM_FILE=$1" >web.env; echo from.file=yes >web.labels
         printf 'services: { base: { environment: { EXTENDED: "yes" } } }' >base.yaml
         """;
@@ -148,10 +148,11 @@ public static class KeyCases
         },
         new("volumes", "['./out:/etc/web']", Probe: Tree("/etc/web"), Variant: "owned folder") { With = "user: '1000'", Write = "echo kept >/etc/web/report" },
         new("volumes", "['./seeded:/config']", Probe: Tree("/config"), Variant: "x-data-folders") { With = "user: '70'", Write = "echo saved >>/config/app.ini" },
-        new("volumes", "['./app.db:/var/app.db', './app.ini:/etc/app.ini']", Probe: Tree("/var/app.db /etc/app.ini"), Variant: "data file")
+        new("volumes", "['./acme.json:/var/acme.json', './app.ini:/etc/app.ini']",
+            Probe: Tree("/var/acme.json /etc/app.ini"), Variant: "data file")
         {
             With = "user: '70'",
-            Write = "echo saved | tee -a /var/app.db /etc/app.ini",
+            Write = "echo saved | tee -a /var/acme.json /etc/app.ini",
         },
         new("volumes", "['./outer:/outer', './outer/inner:/inner']", Probe: "cat /inner/rows", Variant: "nested") { Write = "echo shared >/outer/inner/rows" },
         new("volumes_from", "[attach]", Refused),

@@ -13,7 +13,8 @@ namespace Skep.Simulation.Deployments;
 internal class Mutant
 {
     public static IReadOnlyDictionary<string, Func<Mutant>> All { get; } =
-        new Dictionary<string, Func<Mutant>>(TenantMutant.Kinds.Concat(Data.DataMutant.Kinds).Concat(Owners.OwnerMutant.Kinds))
+        new Dictionary<string, Func<Mutant>>(TenantMutant.Kinds.Concat(Data.DataMutant.Kinds)
+            .Concat(Files.FileMutant.Kinds).Concat(Owners.OwnerMutant.Kinds))
         {
             [nameof(HidesVolumes)] = () => new HidesVolumes(),
             [nameof(HidesStoppingTasks)] = () => new HidesStoppingTasks(),

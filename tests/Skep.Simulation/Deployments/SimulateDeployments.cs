@@ -15,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--storage|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--storage|--files|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -25,6 +25,7 @@ internal static class SimulateDeployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
           --data         run deployments and rollbacks across moves, restores, and restores of the cluster's state
           --storage      run deployments that change between volumes, host folders and shared storage
+          --files        run the life of a database that gets from a single file into a folder
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --tenants      run the commands and requests of two deployers and a namespace
           --keep-going   report every sequence that fails, not only the first
@@ -48,7 +49,8 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" or "--data" or "--storage" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
+                "--nodes" or "--volumes" or "--data" or "--storage" or "--files" or "--lifecycle" or "--tenants" =>
+                    (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -67,6 +69,7 @@ internal static class SimulateDeployments
                 "--volumes" => new VolumeMutant(),
                 "--data" => new DataMutant(),
                 "--storage" => new StorageMutant(),
+                "--files" => new Files.FileMutant(),
                 "--lifecycle" => new LifecycleMutant(),
                 "--tenants" => new TenantMutant(),
                 _ => null,
@@ -78,6 +81,7 @@ internal static class SimulateDeployments
     public static SequenceResult RunOne(int seed, Mutant? mutant, TextWriter? trace = null) => mutant switch
     {
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
+        Files.FileMutant ofFiles => new Files.FileSequence(seed, ofFiles, trace).Run(),
         DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
         StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),

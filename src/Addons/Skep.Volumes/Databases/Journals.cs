@@ -49,7 +49,8 @@ public static class Journals
         ArgumentNullException.ThrowIfNull(engine);
         ArgumentNullException.ThrowIfNull(paths);
         var found = new List<string>();
-        foreach (var container in await engine.Containers.ListRunningAsync(cancellation, Filter.Label("com.docker.swarm.service.id", serviceId)))
+        var label = Filter.Label("com.docker.swarm.service.id", serviceId);
+        foreach (var container in await engine.Containers.ListRunningAsync(cancellation, label))
         {
             foreach (var path in paths.Except(found).ToList())
             {
@@ -69,7 +70,8 @@ public static class Journals
             : throw new CommandException($"the engine cannot look for {path} in a container (HTTP {(int)answer.StatusCode})"));
     }
 
-    internal static Task<List<JournalFinding>> FindAsync(Helper? helper, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
+    internal static Task<List<JournalFinding>> FindAsync(
+        Helper? helper, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
         FindAsync(services, async (service, paths) =>
             helper is null ? null : await helper.AskAsync(new HelperRequest.FindFiles(service.ID, paths), cancellation));
 

@@ -20,6 +20,8 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
     {
         await using var command = new VolumeCommand(context, "skep volume move");
         await command.BeginAsync([plan], cancellation);
+        // The copy may take hours, so this does not wait for the check at the stop.
+        await new Databases.JournalGuard(context).CheckStopAsync(plan, replaced: [], command.Token);
         var (copy, pause) = await MoveAsync(command, plan, isReturn: false);
         return pause.Failure is null ? new MoveResult(copy, pause.Away) : throw await ReturnAsync(command, plan, pause);
     }

@@ -92,6 +92,7 @@ internal sealed class BackupRun(
             await record.EndUnwantedTestAsync(context.Api, plan.Users, cancellation);
         }
         CheckPlace(plan);
+        await new Databases.JournalGuard(context).CheckBackupAsync(plan, stops, cancellation);
         if (!isForced && plan.Records.Values.Select(DoubtText.OfFirstStart).OfType<DoubtText>().FirstOrDefault() is { } failed)
             throw new CommandException($"{failed}");
         if (_policies.Except(Running).FirstOrDefault(one => one.Policy is { Before: not null, Exclude.Count: > 0 }).Service is { } stopped)

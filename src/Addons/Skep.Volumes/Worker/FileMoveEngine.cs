@@ -36,7 +36,8 @@ internal sealed class FileMoveEngine : IFileMoveEngine
            where !NodeEngine.IsHelper(container)
            from mount in container.Mounts ?? []
            where mount.Name == volume
-           select new VolumeUser(container.Id, container.Names?[0].TrimStart('/') ?? container.Id, mount.Destination, container.State == "paused"),
+           select new VolumeUser(
+               container.Id, container.Names?[0].TrimStart('/') ?? container.Id, mount.Destination, container.State == "paused"),
     ]);
 
     public void SetFrozen(string container, bool isFrozen) => Post($"/containers/{container}/{(isFrozen ? "pause" : "unpause")}");

@@ -171,7 +171,8 @@ internal sealed class FileMoveWorker(string volumes, IFileMoveEngine engine)
     /// <summary>Its journals go with it, or they would be applied to the file that takes its place.</summary>
     private static string SetAside(OpenFolder folder, string name)
     {
-        var aside = Enumerable.Range(1, int.MaxValue).Select(number => $"replaced-{number}-{name}").First(free => folder.Look(free) is null);
+        var aside = Enumerable.Range(1, int.MaxValue).Select(number => $"replaced-{number}-{name}")
+            .First(free => folder.Look(free) is null);
         foreach (var (source, target) in DatabaseFiles.JournalsOf(name).Zip(DatabaseFiles.JournalsOf(aside)).Append((name, aside)))
         {
             if (folder.Look(source) is not null)

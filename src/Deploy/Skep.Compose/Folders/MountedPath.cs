@@ -14,7 +14,11 @@ internal record DataFolder(string Name, string Volume, string? Note, ProjectPath
 
 /// <summary>Data in a single file: a volume on one node, of which services mount only that file.</summary>
 /// <param name="Seed">What a new volume starts with. No task can start without it.</param>
-internal sealed record DataFile(string Name, string Volume, string? Note, ProjectPath? Seed) : DataFolder(Name, Volume, Note, Seed);
+internal sealed record DataFile(string Name, string Volume, string? Note, ProjectPath? Seed) : DataFolder(Name, Volume, Note, Seed)
+{
+    /// <summary>Whether it is a database that the cluster does not have yet, and so is refused.</summary>
+    public bool IsNewDatabase { get; init; }
+}
 
 /// <summary>A path that a service has mounted from its node, and keeps.</summary>
 internal sealed record NodePath(string Name, Mount Mount) : MountedPath(Name);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Skep.Compose.Model;
+using Skep.Planning.Databases;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
 
@@ -65,6 +66,9 @@ internal sealed class ProjectFolders
     private static bool IsBelow(string path, string folder) =>
         path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal) && path.TrimEnd('/') != folder.TrimEnd('/');
 
+    private static bool IsPartOfDatabase(ProjectEntry file) =>
+        s_placeholders.Contains(file.Name) || DatabaseFiles.IsJournal(file.Name) || DatabaseFiles.IsDatabase(file.Content, file.Name);
+
     private bool IsInProject(string path) => path == _files.Folder || IsBelow(path, _files.Folder);
 
     private string NameOf(string source) => Path.GetRelativePath(_files.Folder, source);
@@ -129,7 +133,8 @@ internal sealed class ProjectFolders
 
         var (volume, exists) = _volumes.Of(name, mounts);
         var (isListed, isShipped) = (_declared.Contains(source), uses.Exists(use => use.HasShippedFiles));
-        if (new DataFiles(name, volume, _state).Find(() => Look(source), isListed, isWritable && !isShipped) is { } file)
+        var targets = uses.Select(use => use.Target);
+        if (new DataFiles(name, volume, _state).Find(() => Look(source), isListed, isWritable && !isShipped, targets) is { } file)
             return file;
 
         var isMounted = ProjectState.MountsOf(volume, _state.Running).Any();
@@ -160,6 +165,12 @@ internal sealed class ProjectFolders
                 ? Data($"a new volume starts empty, because {problem}. To copy the folder: {import}", owner)
                 : Data("a new volume starts with the folder's files, and later edits are not deployed",
                     isEmpty ? owner : found);
+        }
+        // Who follows the advice to mount a database's folder may well have put the file there.
+        if (isWritable && !isEmpty && notCopied is null && !uses.Exists(use => use.WasShipped) && found!.Files.All(IsPartOfDatabase))
+        {
+            return Data("it is treated as data, because it holds only a database. A new volume starts with its files, "
+                + "and later edits are not deployed", found);
         }
         // A failed first deployment leaves the record of a volume that is still to get its files.
         if (exists && !isEmpty && notCopied is null && uses.Exists(IsImageVolume))

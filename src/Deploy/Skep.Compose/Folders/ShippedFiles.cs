@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Compose.Model;
+using Skep.Planning.Databases;
 
 namespace Skep.Compose.Folders;
 
@@ -41,8 +42,10 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         }
         if (!mounted.ReadOnly)
         {
+            var isDatabase = !shipped.Content.IsFolder && DatabaseFiles.IsDatabase(shipped.Content.Root.Content, name, target);
+            var remedy = isDatabase ? "mount its folder" : $"add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]";
             context.Note("volumes", $"{name} is mounted read-only, and your edits to it are deployed. Add :ro to confirm that. If the "
-                + $"service writes there, add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]");
+                + $"service writes there, {remedy}");
         }
         var below = nested.Where(path => path.StartsWith($"{target}/", StringComparison.Ordinal))
             .Select(path => path[(target.Length + 1)..].Trim('/')).Where(path => path.Length > 0).ToList();

@@ -33,6 +33,7 @@ internal static class PlanChecks
         .. AffinityChecks.Of(plan, cluster),
         .. MountChecks.Of(plan, cluster, options),
         .. ReturnChecks.Of(plan, cluster, options),
+        .. Databases.DatabaseChecks.Of(plan, cluster),
         .. FirstStarts.Refusals(plan, cluster),
         .. DataHints.Of(plan, cluster, options),
         .. Volumes.DataNotes.Of(plan, cluster, options),

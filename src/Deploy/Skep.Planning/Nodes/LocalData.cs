@@ -42,6 +42,9 @@ public sealed record LocalData(DataKind Kind, string Name, string Service, DataE
     /// <summary>Whether its service would start on another node without it, instead of waiting.</summary>
     public bool IsUnpinned { get; init; }
 
+    /// <summary>What is lost when its service's task stops, although the node keeps the data; null if nothing is.</summary>
+    public string? StopWarning { get; init; }
+
     public DateTimeOffset? LastBackup { get; init; }
 
     /// <summary>For <see cref="DataKind.Images"/>; empty if the registry could not be asked.</summary>

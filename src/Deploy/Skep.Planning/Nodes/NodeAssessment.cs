@@ -1,3 +1,4 @@
+using Skep.Planning.Databases;
 using Skep.Planning.Specs;
 
 namespace Skep.Planning.Nodes;
@@ -161,6 +162,10 @@ public sealed class NodeAssessment
                 && !service.Spec.IsPerNode() && !VolumeLabels.IsSkeps(service.Spec.Labels),
             IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal()
                 && Facts.Nodes.Any(other => other.ID != node.ID && service.Spec.Fits(other)),
+            StopWarning = evidence == DataEvidence.Current && service is not null && !service.Spec.IsJob() && service.Spec.Replicas() != 0
+                && node.TakesTasks() && DatabaseFiles.Of(service.Spec).FirstOrDefault(mount => mount.Source == name) is { } file
+                    ? DatabaseFiles.Warning(service.Spec.Name, file)
+                    : null,
             LastBackup = VolumeOf(kind, name, service) is { } volume && Facts.Backups.TryGetValue(volume, out var time) ? time : null,
         };
 

@@ -20,7 +20,7 @@ public sealed record ReleaseJournal(long Began, RecoveryDoubt Doubt, IReadOnlyLi
             : plan.Release.IsAddon ? RecoveryDoubt.Addon
             : before.Services.Count == 0 ? RecoveryDoubt.FirstDeployment
             : before.Releases.Latest?.IsUnfinished == true ? RecoveryDoubt.EarlierRelease
-            : plan.Volumes.Any(volume => volume.IsAbandoned) ? RecoveryDoubt.ReplacedData
+            : plan.Volumes.Any(volume => volume.IsAbandoned) || plan.FileMoves.Count > 0 ? RecoveryDoubt.ReplacedData
             : RecoveryDoubt.None;
         var changes = plan.Services.Where(step => step.IsChange).Select(step => new ServiceChange(step.Present?.Spec, step.Spec))
             .Concat(plan.Removed.Select(service => new ServiceChange(service.Spec, null)));

@@ -27,11 +27,12 @@ internal sealed class DepartureRun(DeployContext context, DeployPlan plan, Deplo
 
     /// <summary>For a deployment that is about to be undone: finds the services that have written to their new storage.</summary>
     /// <param name="before">The cluster as the plan saw it.</param>
-    public async Task FailAsync(ClusterFacts before, ProjectWriter writer)
+    /// <param name="staying">The services that the undo leaves alone anyway.</param>
+    public async Task FailAsync(ClusterFacts before, ProjectWriter writer, IEnumerable<string> staying)
     {
         foreach (var storage in plan.StorageChanges.GroupBy(change => change.To.Source))
         {
-            var changes = storage.Where(change => writer.Written.Contains(change.Step.Name)).ToList();
+            var changes = storage.Where(change => writer.Written.Except(staying).Contains(change.Step.Name)).ToList();
             if (changes.Count == 0 || !await HasTakenWritesAsync(changes, writer))
                 continue;
             _served.AddRange(changes);

@@ -167,7 +167,7 @@ public sealed class DeployEngine(DeployContext context)
         }
         var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.Data).ToHashSet();
         var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || volume.IsUntried || started.Contains(volume.Name))
-            .Select(volume => volume.Name);
+            .Select(volume => volume.Name).Union(plan.FileMoves.Select(move => move.From.Source));
         return (!options.IsProjectLocked && await leases.LockProjectAsync(plan.Project, options.Timeout, cancellation))
             | await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
     }

@@ -17,6 +17,11 @@ public interface IVolumeAccess
     /// <summary>Starts the services that a killed move or backup has left stopped.</summary>
     Task ResumeAsync(IReadOnlySet<string> volumes, CancellationToken cancellation);
 
+    /// <summary>Takes data files of one node into their folders. Their services' tasks are killed.</summary>
+    /// <param name="committing">Called just before the point of no return.</param>
+    Task MoveFilesAsync(
+        IReadOnlyList<Planning.Databases.FileMove> moves, Types.Node node, Action committing, CancellationToken cancellation);
+
     Task<CopyContent> InspectAsync(string volume, Types.Node node, CancellationToken cancellation);
 
     /// <returns>False only if a volume or host folder is known to have no file that was changed since then.</returns>

@@ -22,6 +22,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly ProjectWriter _writer = new(context, plan.Project, leases, registries);
     private readonly UntriedVolumes _untried = new(context, plan, before, leases, options.Timeout);
+    private readonly FileMoving _files = new(plan, before, options.Volumes, leases);
     private readonly RouteCheck _routes = new(context, plan.Project, leases);
     private ReleaseHistory _releases = before.Releases;
 
@@ -139,7 +140,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             await DrainedNodes.UseAgainAsync(context.Api, manager.Id, cancellation);
         }
         await _writer.CreateObjectsAsync(plan, cancellation);
-        return await new Rollout(context, plan, before, _writer, leases, options.Timeout, _untried).RunAsync(cancellation);
+        return await new Rollout(context, plan, before, _writer, leases, options.Timeout, _untried, _files).RunAsync(cancellation);
     }
 
     private async Task<DeployFailedException> UndoAsync(Release? release, Exception failure, CancellationToken cancellation)
@@ -155,15 +156,15 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             if (ended is not null)
                 await SaveAsync(ended with { IsMixed = true, Removed = _releases.Latest!.Removed }, CancellationToken.None);
             var damaged = await _untried.FailAsync(cancellation);
-            await departures.FailAsync(before, _writer);
+            await departures.FailAsync(before, _writer, _files.Kept);
             await RestoreAsync(waits: !isInterrupted && !cancellation.IsCancellationRequested);
             // What ran before may itself have been half a release.
-            if (ended is not null && before.Releases.Latest?.IsUnfinished != true && departures.Kept.Count == 0)
+            if (ended is not null && before.Releases.Latest?.IsUnfinished != true && departures.Kept.Count == 0 && !_files.Kept.Any())
                 await SaveAsync(ended, CancellationToken.None);
             await PruneAsync();
             var after = await ReadAsync(_releases.Current?.Content ?? plan.Release);
             var state = UndoResult.Of(plan.Project, before, after);
-            return new(string.Join(". ", [reason, state.Text, .. await departures.EndUndoAsync(after), .. damaged]))
+            return new(string.Join(". ", [reason, state.Text, .. await departures.EndUndoAsync(after), .. _files.Notes, .. damaged]))
             {
                 Details = details,
                 Differences = state.Differences,
@@ -194,7 +195,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private async Task RestoreAsync(bool waits)
     {
         var kept = departures.Kept;
-        var undone = _writer.Written.Except(kept.SelectMany(change => new[] { change.Step.Name, change.Former.Name })).ToHashSet();
+        var undone = _writer.Written.Except(kept.SelectMany(change => new[] { change.Step.Name, change.Former.Name }))
+            .Except(_files.Kept).ToHashSet();
         foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: true }
             && !kept.Exists(change => change.Step.Wanted.Data.Contains(volume.Name))))
         {

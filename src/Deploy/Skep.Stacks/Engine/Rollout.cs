@@ -12,7 +12,7 @@ namespace Skep.Stacks.Engine;
 /// <param name="cluster">As the plan saw it, with the networks that have been created since.</param>
 internal sealed class Rollout(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
-    UntriedVolumes? untried = null)
+    UntriedVolumes? untried = null, FileMoving? files = null)
 {
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly ServiceWait _wait = new(context, plan, cluster, writer, leases, timeout, untried);
@@ -140,6 +140,9 @@ internal sealed class Rollout(
 
     private async Task ApplyAsync(ServiceStep step, CancellationToken cancellation)
     {
+        // The service is down from here on, and only this step starts it again.
+        if (files is not null && await files.RunBeforeAsync(step, _seeding, cancellation))
+            cancellation = CancellationToken.None;
         foreach (var service in step.RemovesFirst)
             await RemoveAsync(service, cancellation);
         await UntilVolumesAreFreeAsync(step, cancellation);

@@ -1,4 +1,5 @@
 using Skep.Planning;
+using Skep.Planning.Databases;
 using Skep.Planning.Projects;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
@@ -40,6 +41,11 @@ public sealed class ProjectRestart(DeployContext context, string project)
             throw new CommandException($"cannot restart {refusal.Place}: {refusal.Text}");
         if (plan.Services.Count == 0)
             throw new CommandException($"{project} has no running services. See: skep ps -p {project}");
+        foreach (var step in plan.Services)
+        {
+            foreach (var mount in DatabaseFiles.Of(step.Spec))
+                context.Progress.Report($"warning: {DatabaseFiles.Warning(step.Name, mount)}");
+        }
         if (!options.IsDryRun)
         {
             if (cluster.Releases.Latest is { Outcome: Release.Deploying } killed)

@@ -30,6 +30,8 @@ internal static class DataGuards
             foreach (var data in cost.AtRisk.Where(data => guard.Abandoned.Contains(data.Name)))
                 output.WriteLine(
                     $"{(cost.Action == NodeAction.Destroy ? "Destroyed with" : "Left behind on")} {cost.Hostname}: {data.Details}");
+            foreach (var warning in cost.Data.Except(cost.AtRisk).Select(data => data.StopWarning).OfType<string>())
+                output.WriteLine($"warning: {warning}");
         }
         if (costs.Where(cost => cost.IsDiskUnchecked).Select(cost => cost.Hostname).ToList() is { Count: > 0 } silent)
         {

@@ -27,6 +27,14 @@ public static class StatusOperation
 
     public static async Task<StatusResult> RunAsync(OperationContext context, DockerApi api, CancellationToken cancellation)
     {
+        var result = await DiagnoseAsync(context, api, cancellation);
+        if (result is StatusResult.Current { Status: { Overview: { } verdict } status })
+            status.Overview = await new JournalProblems(context, api).AddToAsync(verdict, status.ServiceObjects, cancellation);
+        return result;
+    }
+
+    private static async Task<StatusResult> DiagnoseAsync(OperationContext context, DockerApi api, CancellationToken cancellation)
+    {
         var result = await ReadAsync(api, cancellation);
         if (result is StatusResult.OfProject || FindFile(context, VerdictOf(result)?.Cluster) is not var (file, spec))
             return result;

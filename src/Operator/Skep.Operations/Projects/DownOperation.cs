@@ -5,6 +5,7 @@ using Skep.Operations.Data;
 using Skep.Operations.Deploy;
 using Skep.Operations.GitOps;
 using Skep.Planning.Checks;
+using Skep.Planning.Databases;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;
@@ -106,6 +107,11 @@ public static class DownOperation
                 + $"skep deploy --resume {followed.Name})";
         foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsFileService()))
             yield return $"remove  {service.Spec.Name}";
+        foreach (var spec in plan.Cluster.Services.Select(service => service.Spec).Where(spec => !spec.IsJob() && spec.Replicas() != 0))
+        {
+            foreach (var mount in DatabaseFiles.Of(spec).Where(mount => plan.Volumes.All(volume => volume.Name != mount.Source)))
+                yield return $"warning: {DatabaseFiles.Warning(spec.Name, mount)}";
+        }
         foreach (var (service, required) in plan.Dependents)
             yield return $"note: {service} requires {required}. Its new tasks will wait until {required} is deployed again";
         foreach (var fault in RouteChecks.ClosedByRemoval(plan.Cluster))

@@ -11,9 +11,9 @@ namespace Skep.UnitTests.Compose;
 /// <summary>Single files that a service writes to.</summary>
 public sealed class DataFilesTests
 {
-    private const string Listed = """, "x-data-folders": ["./app.db"]""";
+    private const string Listed = """, "x-data-folders": ["./acme.json"]""";
 
-    private static readonly string s_web = Service("web", "app.db:/app.db");
+    private static readonly string s_web = Service("web", "acme.json:/acme.json");
 
     private readonly FakeProject _project = new();
 
@@ -22,7 +22,7 @@ public sealed class DataFilesTests
     [InlineData("rows", Listed)]
     public void An_empty_or_listed_file_is_a_volume_that_starts_with_it(string content, string rest)
     {
-        var web = Assert.Single(_project.Add("app.db", content, mode: "600", uid: 70).Translate(s_web, rest).Services);
+        var web = Assert.Single(_project.Add("acme.json", content, mode: "600", uid: 70).Translate(s_web, rest).Services);
         AssertIsData(web);
         Assert.Equal((content, 70, UnixFileMode.UserRead | UnixFileMode.UserWrite), SeedOf(web));
     }
@@ -30,24 +30,24 @@ public sealed class DataFilesTests
     [Fact]
     public void It_stays_data_whatever_a_checkout_has_and_only_an_empty_file_travels_again()
     {
-        var version = Labels.VersionOf(_project.Add("app.db", "").Deploy(s_web).Services[0].Spec);
+        var version = Labels.VersionOf(_project.Add("acme.json", "").Deploy(s_web).Services[0].Spec);
 
         var colleague = new FakeProject { State = _project.State }.Translate(s_web);
         Assert.Empty(colleague.Findings);
         Assert.Equal(version, Labels.VersionOf(colleague.Services[0].Spec));
 
-        var filled = _project.Add("app.db", "local rows").Translate(s_web);
+        var filled = _project.Add("acme.json", "local rows").Translate(s_web);
         Assert.Contains("the local file is not deployed", Assert.Single(filled.Findings).Text);
         Assert.Equal((version, ""), (Labels.VersionOf(filled.Services[0].Spec), SeedOf(filled.Services[0]).Content));
 
-        AssertIsData(_project.Deploy(Service("renamed", "app.db:/app.db")).Services[0]);
+        AssertIsData(_project.Deploy(Service("renamed", "acme.json:/acme.json")).Services[0]);
         _project.State = _project.State with { Running = new Dictionary<string, ServiceSpec>() };
         AssertIsData(_project.Translate(s_web).Services[0]);
     }
 
     [Theory]
-    [InlineData("app.db")]
-    [InlineData("app.db/settings")]
+    [InlineData("acme.json")]
+    [InlineData("acme.json/settings")]
     public void The_seed_job_of_a_killed_deployment_changes_nothing(string file)
     {
         var first = _project.Add(file, "rows").Translate(s_web, Listed).Services[0];
@@ -67,13 +67,13 @@ public sealed class DataFilesTests
     {
         _project.Deploy(s_web, Listed);
         _project.State = _project.State with { Released = _project.State.Running, Running = new Dictionary<string, ServiceSpec>() };
-        AssertIsData(_project.Add("app.db", "rows").Translate(s_web, Listed).Services[0]);
+        AssertIsData(_project.Add("acme.json", "rows").Translate(s_web, Listed).Services[0]);
     }
 
     [Fact]
     public void A_user_without_the_system_image_can_update_its_service()
     {
-        _project.Add("app.db", "");
+        _project.Add("acme.json", "");
         var version = Labels.VersionOf(_project.Deploy(s_web).Services[0].Spec);
         _project.State = _project.State with { SystemImage = null };
         var update = _project.Translate(s_web);
@@ -84,7 +84,7 @@ public sealed class DataFilesTests
     [Fact]
     public void A_file_that_is_deployed_as_code_stays_code_until_it_is_listed()
     {
-        _project.Add("app.db", "").Deploy(Service("web", "app.db:/app.db:ro"));
+        _project.Add("acme.json", "").Deploy(Service("web", "acme.json:/acme.json:ro"));
         Assert.Single(_project.Translate(s_web).Services[0].Spec.ConfigNames());
         AssertIsData(_project.Translate(s_web, Listed).Services[0]);
     }
@@ -92,17 +92,17 @@ public sealed class DataFilesTests
     [Fact]
     public void A_service_that_mounts_the_folder_around_it_sees_it_too()
     {
-        var services = _project.Add("conf/app.db", "").Add("conf/site.conf")
-            .Translate($"{Service("reader", "conf:/conf:ro")}, {Service("web", "conf/app.db:/app.db")}").Services;
-        var mount = Assert.Single(services[0].Spec.Mounts(), mount => mount.Target == "/conf/app.db");
-        Assert.Equal(("shop_conf_app.db", "file", true), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
+        var services = _project.Add("conf/acme.json", "").Add("conf/site.conf")
+            .Translate($"{Service("reader", "conf:/conf:ro")}, {Service("web", "conf/acme.json:/acme.json")}").Services;
+        var mount = Assert.Single(services[0].Spec.Mounts(), mount => mount.Target == "/conf/acme.json");
+        Assert.Equal(("shop_conf_acme.json", "file", true), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
     }
 
     private static void AssertIsData(WantedService service)
     {
         var mount = Assert.Single(service.Spec.Mounts());
-        Assert.Equal(("shop_app.db", "file", false), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
-        Assert.Equal(["shop_app.db"], service.Data);
+        Assert.Equal(("shop_acme.json", "file", false), (mount.Source, mount.VolumeOptions!.Subpath, mount.ReadOnly));
+        Assert.Equal(["shop_acme.json"], service.Data);
     }
 
     private static (string Content, int Uid, UnixFileMode Mode) SeedOf(WantedService service)
