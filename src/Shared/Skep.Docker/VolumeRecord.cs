@@ -127,7 +127,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && !MountStorage.IsPlugin(driver) && options is not { Count: > 0 }
         && MountStorage.OfVolume(driver, fileSystem: null, labels) == StorageKind.Local;
 
-    public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" } && !VolumeLabels.IsUnprotected(mount)
+    public static bool AppliesTo(Types.Mount mount) =>
+        mount is { Type: "volume" or SavedFolder.MountType } && !VolumeLabels.IsUnprotected(mount)
         && AppliesTo(
             mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options,
             mount.VolumeOptions?.Labels);

@@ -32,7 +32,11 @@ internal sealed class CopySurvey(
     {
         if (!_disks.TryGetValue(node.ID, out var disk))
             _disks[node.ID] = disk = InspectAsync(node, cancellation);
-        return NodeCopy.Of(node, await disk, volume);
+        var copy = NodeCopy.Of(node, await disk, volume);
+        // Any host may have a folder at that path, for something else.
+        return SavedFolder.Parse(volume) is not null && copy is { Stamp: null, Report.Mark: null } && !isExpected(volume, node)
+            ? copy with { Report = null }
+            : copy;
     }
 
     public Helper HelperOf(NodeCopy copy) => _helpers[copy.Node.ID];

@@ -1,4 +1,5 @@
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 
 namespace Skep.Volumes.Moving;
 
@@ -125,11 +126,13 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             moved.ForEach(service => RefuseMisfit(service, source, target));
         if (source.ID != target.ID && !isSaved)
             RefuseDrivers(group, source);
+        RefuseFolders(group, target, map.Services, isMove: source.ID != target.ID && !isSaved);
         bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
         var placed = moved.Where(service => service.Spec.Mode.Replicated is not null)
             .Select(service => Place(service, source, target, NeedsPin(service)));
         var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service), isSaved))
-            .Concat(GlobalUsers.Check(group, map, source, target, replacesData: isSaved || source.ID != target.ID));
+            .Concat(GlobalUsers.Check(group, map, source, target, replacesData: isSaved || source.ID != target.ID))
+            .Concat(group.Folders.Select(folder => $"{folder.Volume} is the host folder {folder.Path}"));
         var plan = new MovePlan(source, target, group.Mounts, [.. placed], [.. notes])
         {
             Users = moved,
@@ -234,6 +237,20 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             + $"skep volume restore {other.Source} --to NODE");
     }
 
+    private static void RefuseFolders(VolumeGroup group, Types.Node target, IReadOnlyList<Types.Service> services, bool isMove)
+    {
+        foreach (var folder in group.Folders)
+        {
+            if (FolderRules.PathFault(folder) is { } fault)
+                throw new CommandException(fault);
+            if (isMove)
+                throw new CommandException($"{folder.Path} is a host folder, which Skep does not move. Stop its services, "
+                    + $"back it up, and run: skep volume restore {folder.Volume} --to {target.Description.Hostname}");
+            if (FolderRules.Conflict(folder, target, services.Select(service => service.Spec)) is { } conflict)
+                throw new NodeRefusalException($"on {target.Description.Hostname}, {conflict}");
+        }
+    }
+
     private static void Refuse(Types.Service service, Types.Node source, bool stays)
     {
         var name = service.Spec.Name;
@@ -242,7 +259,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (!stays && WrittenFolder(service) is { } folder)
             throw new CommandException($"{name} also writes to the folder {folder.Source} of "
                 + $"{source.Description.Hostname}, which is a bind mount and would stay there. "
-                + "First replace it with a volume: skep volume import VOLUME FOLDER");
+                + (source.Status.State == NodeState.Ready ? "First replace it with a volume: skep volume import VOLUME FOLDER"
+                    : $"To continue without that folder, first run: docker service update -d --mount-rm {ShellWord.Quote(folder.Target)} {name}"));
     }
 
     private static void RefuseMisfit(Types.Service service, Types.Node source, Types.Node target)
@@ -261,7 +279,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
 
     private static Types.Mount? WrittenFolder(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Find(mount =>
         mount is { Type: "bind", ReadOnly: false } && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
-        && MountStorage.Of(mount, service.Spec.Labels) != StorageKind.Shared);
+        && MountStorage.Of(mount, service.Spec.Labels) != StorageKind.Shared && SavedFolder.Of(service.Spec, mount) is null);
 
     private static MovedService Place(Types.Service service, Types.Node source, Types.Node target, bool needsPin)
     {
@@ -302,7 +320,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => NodeConstraint.Parse(constraint)?.IsId == false) is { } own
             && NodeConstraint.NodeIn([own]) != there)
             yield return $"{name} has the constraint {own}. Write {there} into its Compose file, or remove that constraint";
-        foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))
+        foreach (var folder in service.Spec.UnsavedBinds().Where(mount => mount.ReadOnly))
             yield return $"{name} also reads {folder.Source}, which must be on {there} too";
     }
 

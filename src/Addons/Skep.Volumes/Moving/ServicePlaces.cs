@@ -35,7 +35,7 @@ internal sealed class ServicePlaces(VolumeContext context)
     {
         foreach (var service in await _api.Services.ListAsync(cancellation, Filter.Label(OneOff.ServiceLabel)))
         {
-            if (service.Spec.TaskTemplate.Sources().FirstOrDefault(volumes.Contains) is { } volume
+            if (volumes.FirstOrDefault(service.Spec.TaskTemplate.Uses) is { } volume
                 && await TasksAsync(service.ID, cancellation) is var tasks
                 && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
             {

@@ -62,6 +62,8 @@ internal sealed class VolumeGroup
     /// <summary>The volumes that are not shared.</summary>
     public IEnumerable<string> OnNode => Mounts.Select(mount => mount.Source).Where(volume => !IsShared(volume));
 
+    public IEnumerable<SavedFolder> Folders => Mounts.Select(Helpers.HelperSpec.FolderOf).OfType<SavedFolder>();
+
     public StorageKind StorageOf(string volume) => _storage.GetValueOrDefault(volume, StorageKind.Local);
 
     public bool IsShared(string volume) => StorageOf(volume) == StorageKind.Shared;

@@ -117,6 +117,9 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
     /// <exception cref="CommandException">That copy must not be removed, or cannot be.</exception>
     internal static (Types.Node Node, bool IsCurrent) Locate(string volume, string? node, VolumeMap map)
     {
+        if (SavedFolder.Parse(volume) is { } folder)
+            throw new CommandException($"{volume} is the host folder {folder.Path}, and Skep never deletes host folders. "
+                + "Delete it on its node yourself. To delete a backup or a kept copy, add --snapshot");
         var record = map.Records.GetValueOrDefault(volume);
         var place = node is not null ? MovePlan.Find(node, map.Nodes)
             : map.NodeOf(volume) ?? throw new CommandException($"name the node that has {volume} with --node. See: skep volume ls");

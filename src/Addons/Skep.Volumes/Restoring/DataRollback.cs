@@ -1,6 +1,7 @@
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.Volumes.Saving;
@@ -102,13 +103,21 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         ],
     };
 
-    private static HashSet<string> WrittenBy(Release? release) =>
-        [.. release?.Content?.Services.SelectMany(service => service.Spec.TaskTemplate.WrittenSources()) ?? []];
+    /// <param name="present">The project's services. They say which host folders are saved.</param>
+    private static HashSet<string> WrittenBy(Release? release, IReadOnlyList<Types.ServiceSpec>? present = null) =>
+    [
+        .. from service in release?.Content?.Services ?? []
+           let task = service.Spec.TaskTemplate
+           let folders = FolderRules.SavedNow(service.Spec, present ?? []).Select(folder => folder.Volume)
+           from volume in task.WrittenSources().Concat(folders.Where(task.Writes))
+           select volume,
+    ];
 
     private async Task<IReadOnlyList<RestorePlan>> PlanAsync(SnapshotChoice choice, Release? release, CancellationToken cancellation)
     {
         var planner = new RestorePlanner(context);
-        return await planner.RestorableAsync(project, WrittenBy(release), Volumes, cancellation) is [_, ..] volumes
+        var present = (await _api.Services.ListAsync(cancellation, Filter.Stack(project))).Select(service => service.Spec).ToList();
+        return await planner.RestorableAsync(project, WrittenBy(release, present), Volumes, cancellation) is [_, ..] volumes
             ? await planner.PlanAsync(new(volumes, choice) { IsExact = Volumes.Count > 0, IsRollback = true }, cancellation)
             : throw new CommandException($"that release of {project} writes to no volume with backups of its own. Leave out --with-data");
     }

@@ -39,6 +39,7 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     {
         Volumes = [.. plan.Place.Volumes.Select(HelperSpec.MountOf)],
         HasKeptCopies = true,
+        CreatesFolders = plan.Sources.Count > 0,
         Repositories = [.. plan.Sources.Values.OfType<RestoreSource.Backup>().Select(source => source.Location)],
     };
 
@@ -59,8 +60,9 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
                 + $"skep volume restore {torn.Volume} --to {Node} --replace");
         }
         // The current copy is what a restore is meant to replace. One under another name is not.
+        var backups = _place.Group.Folders.Any() ? await BackupRecord.ListAsync(context.Api, cancellation) : [];
         bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume
-            && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume));
+            && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume)) && !IsUnknownFolder(volume, backups.GetValueOrDefault(volume));
         if (!replaces)
             TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume =>
                 !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));
@@ -160,6 +162,11 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         var repository = await helper.AskAsync(new OpenRepository(backup.Location.Volume, Writes: false), cancellation);
         return repository.Newest?.Id == backup.Snapshot.Id;
     }
+
+    /// <summary>A host folder may have held other files before a service was given it, or be on another disk now.</summary>
+    private bool IsUnknownFolder(string volume, BackupRecord? backups) => SavedFolder.Parse(volume) is not null
+        && _disk.Of(volume) is { IsIncomplete: false, DirectoryId: var directory } && backups?.Sources.Contains(directory) != true
+        && (plan.Sources[volume] as RestoreSource.Backup)?.Snapshot.Tags.Source != directory;
 
     private string SourceNameOf(string volume) => plan.Sources[volume] is RestoreSource.Backup backup ? backup.Location.Volume : volume;
 }

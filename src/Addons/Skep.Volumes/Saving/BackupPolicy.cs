@@ -112,10 +112,11 @@ public sealed record BackupPolicy
         ["keep"] => Keeping("last", value),
         ["keep", var period] when s_periods.Contains(period) => Keeping(period, value),
         ["keep", ..] => throw new FormatException($"keep takes a number, all, or numbers for {string.Join(", ", s_periods)}"),
+        ["folders"] => throw new FormatException($"as a label, this key is {SavedFolder.Label}, with colons between the paths"),
         ["to"] => throw new FormatException("the storage is set for the whole cluster, not per service. "
             + $"Remove this key, and run: {VolumeLabels.UpCommand}"),
         _ => throw new FormatException(
-            "unknown key. Valid keys: schedule, keep, stop, before, after, timeout, exclude, verify and check"),
+            "unknown key. Valid keys: schedule, keep, stop, before, after, timeout, exclude, folders, verify and check"),
     };
 
     private BackupPolicy Keeping(string period, string value)

@@ -48,6 +48,8 @@ public sealed record ProjectVolume(string Name)
                     IsShipped = volume.Any(mount => mount.HasLabel(VolumeLabels.Files)),
                 }),
             .. detached.Select(name => new ProjectVolume(name) { KeptBecause = "only an earlier release uses it" }),
+            .. specs.SelectMany(SavedFolder.AllOf).Distinct()
+                .Select(folder => new ProjectVolume(folder.Volume) { KeptBecause = $"it is the host folder {folder.Path}" }),
         ];
     }
 

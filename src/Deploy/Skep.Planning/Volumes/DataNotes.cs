@@ -8,6 +8,7 @@ internal static class DataNotes
     public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) => plan.Release.IsAddon ? [] :
     [
         .. BackupPolicies.Changes(plan, cluster),
+        .. Checks.FolderChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => Constraints(step, cluster, options)),
         .. OtherProjects(plan, cluster, options),
         .. UnfinishedRollback(plan, cluster, options),

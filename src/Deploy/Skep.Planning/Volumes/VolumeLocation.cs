@@ -27,14 +27,14 @@ internal sealed record VolumeLocation(string Source)
         // Many projects mount the same host folder, each on its own node.
         users = canHaveRecord ? users.ToList() : users.Where(cluster.Services.Contains).ToList();
         var started = users.SelectMany(service => cluster.Tasks[service.ID])
-            .Where(task => task.HasStarted() && task.Spec.Sources().Contains(source))
+            .Where(task => task.HasStarted() && task.Spec.Uses(source))
             .ToList();
         var active = started.Where(task => task.IsWanted() && !task.HasEnded()).Select(task => task.NodeID).Distinct().ToList();
         if (canHaveRecord && cluster.VolumeRecords.GetValueOrDefault(source) is { } record)
         {
             // A task that is about to start may create the volume just after its node has denied having it.
             var starting = users.SelectMany(service => cluster.Tasks[service.ID])
-                .Where(task => !task.HasEnded() && task.Spec.Sources().Contains(source));
+                .Where(task => !task.HasEnded() && task.Spec.Uses(source));
             var isUsedThere = started.Concat(starting).Any(task => task.NodeID == record.NodeId);
             return OfRecord(record, active, isUsedThere, cluster);
         }

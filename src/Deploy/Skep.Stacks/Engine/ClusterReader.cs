@@ -20,7 +20,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
     {
         var version = await _api.VersionAsync(cancellation);
         var skepd = version.Skepd();
-        var volumes = deployment.Services.SelectMany(service => service.Data).ToHashSet();
+        var volumes = deployment.Services.SelectMany(service => service.DataNames).ToHashSet();
         bool Matters(Types.Service service) =>
             deployment.Owns(service.Spec) || service.Spec.TaskTemplate.LocalVolumes().Any(volumes.Contains);
         var (all, tasks) = await ServicesAndTasksAsync([], Matters, cancellation);

@@ -34,7 +34,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         if (!_hasResumed)
             return false;
         await leases.ReleaseAsync();
-        await options.Volumes!.ResumeAsync(Paused.SelectMany(service => service.Spec.TaskTemplate.Sources()).ToHashSet(), cancellation);
+        var volumes = Paused.SelectMany(service => service.Spec.TaskTemplate.Sources().Concat(service.Spec.FolderVolumes()));
+        await options.Volumes!.ResumeAsync(volumes.ToHashSet(), cancellation);
         return true;
     }
 
@@ -44,7 +45,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
     {
         var planOptions = new PlanOptions
         {
-            AbandonedVolumes = options.AbandonedVolumes,
+            AbandonedVolumes = FolderRules.WithNames(options.AbandonedVolumes, deployment),
             Restores = restores,
             Replacement = options.Replacement,
             Timeout = options.Timeout,
@@ -139,6 +140,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
     private VolumeRecord? Unconfirmed(Deployment deployment, ClusterFacts cluster) => deployment.Services
         .Select(service => service.Spec).Concat(cluster.Services.Select(service => service.Spec)).SelectMany(spec => spec.Mounts())
         .Where(mount => !options.AbandonedVolumes.Contains(mount.Source)).Select(mount => Departures.RecordOf(project, mount, cluster))
+        .Concat(deployment.Services.SelectMany(service => service.Spec.FolderVolumes())
+            .Except(FolderRules.WithNames(options.AbandonedVolumes, deployment)).Select(cluster.VolumeRecords.GetValueOrDefault))
         .FirstOrDefault(record => record?.Doubt == VolumeDoubt.Unconfirmed
             && (record.Source is not null || cluster.FindNode(record.NodeId) is { Status.State: not NodeState.Down }));
 }

@@ -23,6 +23,7 @@ public static partial class PermissionTable
 
         (Impact.Reference, "", "skep.backup"),
         (Impact.Reference, "skep.backup.", "schedule keep keep.* stop before after timeout exclude verify check"),
+        (Impact.HostBackup, "skep.", "backup-folders backup.folders"),
         (Impact.SystemState, "skep.backup.", "volume repository repository-id origin opened sources content retention"),
         (Impact.SystemState, "skep.backup.", "saved size size-drop away disk due deadline verified diverged pruned"),
         (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure relocated owner migrations"),
@@ -87,6 +88,7 @@ public static partial class PermissionTable
             Impact.ManagerNetwork => "makes the managers fetch a URL",
             Impact.VolumeOperation => "is reserved for skep volume",
             Impact.AllProjects => "affects other projects",
+            Impact.HostBackup => "has Skep back up and restore folders of the host",
             _ => "affects the whole cluster",
         };
         return reason is null ? null : new(impact, $"the label {label} (which {reason})", value);

@@ -37,7 +37,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         }
         for (var i = mounts.Count - 1; i >= 0; i--)
         {
-            if (CanHaveRecord(mounts[i]) && Find(state, service.Namespace, mounts[i].Source) is { } record)
+            if (VolumeOf(service, mounts[i]) is { } volume && Find(state, service.Namespace, volume) is { } record)
                 pin = new(At(mounts[i], record), pin);
         }
         return pin;
@@ -56,7 +56,8 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     }
 
     public static bool MayApplyTo(TaskSpec spec) =>
-        spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(mount => CanHaveRecord(mount) || HoldsData(mount));
+        spec.Container is { Mounts.Count: > 0 } container
+        && container.Mounts.Any(mount => CanHaveRecord(mount) || HoldsData(mount) || mount.Type == Mount.Types.Type.Bind);
 
     /// <returns>The name of the storage record that a project's mount may have; null if it can have none.</returns>
     public static string? StorageNameOf(Annotations service, Mount mount) =>
@@ -82,6 +83,11 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         record is { Doubt: VolumeDoubt.Left, Left: { } left } && (mount.Readonly || mount.Target != left.Target)
             ? record with { Doubt = VolumeDoubt.None }
             : record;
+
+    /// <returns>The name under which the mount can have a record; null if it cannot.</returns>
+    private static string? VolumeOf(Annotations service, Mount mount) => CanHaveRecord(mount) ? mount.Source
+        : mount.Type == Mount.Types.Type.Bind ? SavedFolder.Of(service.Name, service.Labels, mount.Source)?.Volume
+        : null;
 
     /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>
     private static bool CopiesVolumes(Annotations service) =>

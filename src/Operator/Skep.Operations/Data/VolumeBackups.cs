@@ -209,8 +209,8 @@ public static class VolumeBackups
         VolumeSession session, string project, VolumeMap map, CancellationToken cancellation)
     {
         var history = await new DeployEngine(session.Context.Deploy).ReleasesAsync(project, cancellation);
-        var volumes = ((history.Current ?? history.Latest)?.Content?.Services ?? []).SelectMany(service => service.Spec.Mounts())
-            .Where(Docker.VolumeLabels.IsNamed).Select(mount => mount.Source).Distinct().ToLookup(map.Records.ContainsKey);
+        var volumes = ((history.Current ?? history.Latest)?.Content?.Services ?? []).Select(service => service.Spec)
+            .SelectMany(Docker.SavedFolder.WithVolumes).Select(mount => mount.Source).Distinct().ToLookup(map.Records.ContainsKey);
         foreach (var volume in volumes[false])
             session.Report($"warning: {volume} is skipped. "
                 + $"Skep has no record of its node, so it can be backed up only while {project} is deployed");

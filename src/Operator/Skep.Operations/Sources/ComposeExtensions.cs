@@ -33,7 +33,22 @@ internal static class ComposeExtensions
                     $"services.{name}.{Ports} must be a list, such as {Ports}: [\"app.example.com:8000/https\"]");
             foreach (var key in s_labels.Where(key => settings.ContainsKey($"x-{key}")))
                 AddLabels(service.SkepLabels, $"skep.{key}", settings[$"x-{key}"], $"services.{name}.x-{key}");
+            MoveFolders(service, $"services.{name}.x-backup.folders");
         }
+    }
+
+    /// <summary>The folders of x-backup have a label of their own. Alone, they ask for the default schedule.</summary>
+    private static void MoveFolders(Service service, string place)
+    {
+        if (!service.SkepLabels.Remove($"{Docker.VolumeLabels.Policy}.folders", out var value))
+            return;
+        List<string> paths = value.StartsWith('[') ? [.. JsonNode.Parse(value)!.AsArray().Select(path => $"{path}")] : [value];
+        if (paths.Find(path => path.Contains(Docker.MountStorage.PathSeparator, StringComparison.Ordinal)) is { } wrong)
+            throw new FormatException($"{place}: '{wrong}' has a colon. List only the path on the host, such as /srv/pg");
+        if (paths.Count > 0)
+            service.SkepLabels[Docker.SavedFolder.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
+        if (!new[] { service.Labels, service.Deploy?.Labels, service.SkepLabels }.Any(some => some?.Keys.Any(Docker.VolumeLabels.IsPolicy) == true))
+            service.SkepLabels[Docker.VolumeLabels.Policy] = "daily";
     }
 
     /// <summary>Compose accepts any x- key, so a job with a misplaced or misspelled schedule would run at once.</summary>

@@ -40,6 +40,12 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     public Dictionary<string, VolumeCopy> Volumes { get; } = [];
 
+    /// <summary>The targets of its symbolic links, by their paths.</summary>
+    public Dictionary<string, string> Links { get; } = [];
+
+    /// <summary>Where further file systems are mounted.</summary>
+    public List<string> MountPoints { get; } = [];
+
     /// <summary>Until then, the built-in registry does not answer on this host.</summary>
     public TimeSpan RegistryStartsAt { get; set; }
 
@@ -142,7 +148,14 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     public bool CanPull(string image) =>
         cluster.Loop.Now >= RegistryStartsAt || !image.StartsWith(Docker.BuiltInRegistry.Address, StringComparison.Ordinal);
 
-    public bool HasPath(string path) => path == VolumesPath || cluster.HostFolders.Contains(path)
+    public string Resolve(string path) => Links.Keys.FirstOrDefault(link => Docker.MountStorage.IsWithin(path, link)) is { } link
+        ? Links[link] + path[link.Length..]
+        : path;
+
+    /// <summary>Whether this host has a folder that others may lack. It is among its volumes, by its path.</summary>
+    public bool HasFolder(string path) => path.StartsWith('/') && Volumes.ContainsKey(path);
+
+    public bool HasPath(string path) => HasFolder(Resolve(path)) || path == VolumesPath || cluster.HostFolders.Contains(path)
         || (!cluster.DeniesVolumes && Volumes.Keys.Any(volume => path == $"{VolumesPath}/{volume}"));
 
     /// <summary>Engines create a missing volume without a word.</summary>

@@ -14,8 +14,9 @@ namespace Skep.Simulation.Deployments.Volumes;
 internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, HelperSpec spec)
 {
     private readonly SimulatedDisks _disks = world.Disks;
-    private readonly Dictionary<string, VolumeCopy> _volumes = spec.Volumes.ToDictionary(mount => mount.Source, mount =>
-        host.EnsureVolume(mount.Source));
+    private readonly Dictionary<string, VolumeCopy> _volumes = spec.Volumes.ToDictionary(
+        mount => Path.GetFileName(mount.Target),
+        mount => host.EnsureVolume(HelperSpec.FolderOf(mount) is { } folder ? host.Resolve(folder.Path) : mount.Source));
     private readonly int _boots = host.Boots;
     private Dictionary<string, List<string>> _staged = [];
     private SimulatedHelper? _source;
@@ -47,7 +48,7 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
         if (request is Swap swap)
             return await SwapAsync(swap);
         var before = (request is Receive ? _source! : this)._volumes.ToDictionary(volume => volume.Key, volume => volume.Value.Writes.ToList());
-        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or Mark or WriteStamp or ListWriters ? 0.2 : 4));
+        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or LookAtFolder or Identify or Mark or WriteStamp or ListWriters ? 0.2 : 4));
         return IsAlive ? Apply(request, before) : null;
     }
 
@@ -79,7 +80,15 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
         switch (request)
         {
             case Inspect:
-                return _disks.Inspect(host, _volumes.Values);
+                var disk = _disks.Inspect(host, _volumes.Values);
+                return disk with { Volumes = [.. disk.Volumes.Zip(_volumes.Keys, (report, name) => report with { Volume = name })] };
+            case LookAtFolder look:
+                return LookAt(look);
+            case Identify identify:
+                return StateOf(identify.Volume).Id;
+            case UseAsScratch:
+                _volumes.Values.ToList().ForEach(copy => _disks.Replace(copy, []));
+                break;
             case Send send:
                 world.Helpers.Single(helper => helper.Name == send.To.Hostname)._source = this;
                 break;
@@ -148,6 +157,18 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
                 throw new NotSupportedException($"{request}");
         }
         return new Done();
+    }
+
+    private FolderReport LookAt(LookAtFolder look)
+    {
+        if (host.Links.Keys.FirstOrDefault(link => Docker.MountStorage.IsWithin(look.Path, link)) is { } link)
+            return new(FolderState.Link, link);
+        if (!look.Creates && !host.Volumes.ContainsKey(look.Path))
+            return new(FolderState.Missing, look.Path);
+        if (host.MountPoints.FirstOrDefault(point => Docker.MountStorage.IsWithin(point, look.Path)) is { } nested)
+            return new(FolderState.Mount, nested);
+        world.AfterFolderCheck?.Invoke();
+        return new(FolderState.Usable, look.Path, _disks.StateOf(host.EnsureVolume(look.Path)).Id);
     }
 
     private string KeepAs(Keep keep, Dictionary<string, List<string>> content)

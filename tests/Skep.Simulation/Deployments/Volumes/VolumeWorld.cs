@@ -36,6 +36,9 @@ internal sealed class VolumeWorld
 
     public SimulatedHost? HostWithoutHelpers { get; set; }
 
+    /// <summary>Runs when a helper has found a host folder usable.</summary>
+    public Action? AfterFolderCheck { get; set; }
+
     public async Task EnableBackupsAsync()
     {
         foreach (var (name, content) in ((string, string)[])[("backup-key", "key"),

@@ -22,6 +22,8 @@ public sealed class ComposeExtensionsTests
     [InlineData("x-rebalance: true", "skep.rebalance=true")]
     [InlineData("x-priority: -10", "skep.priority=-10")]
     [InlineData("x-backup: { keep: { daily: 7 }, before: [a, b] }", "skep.backup.keep.daily=7 skep.backup.before=[\"a\",\"b\"]")]
+    [InlineData("x-backup: { folders: [/srv/a, /srv/b] }", "skep.backup-folders=/srv/a:/srv/b skep.backup=daily")]
+    [InlineData("x-backup: { schedule: never, folders: /srv/a }", "skep.backup.schedule=never skep.backup-folders=/srv/a")]
     [InlineData("x-other: 1", "")]
     public void Lines_become_labels(string line, string labels)
     {
