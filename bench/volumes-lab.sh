@@ -65,7 +65,7 @@ services:
     command: [sh, -c, '$command']
     stop_signal: $signal
     stop_grace_period: 1m
-    healthcheck: {test: '$check', interval: 1s, start_period: 2m}
+    healthcheck: {test: '$check', interval: ${INTERVAL:-1s}, start_period: 2m}
     ports: [{target: $port, published: $port, mode: host}]
     volumes: [data:/data${DUMP:+, dump:/dump}]
     deploy: {endpoint_mode: dnsrr$place}

@@ -88,7 +88,8 @@ public sealed class PauseRecovery(VolumeContext context)
                 await _places.WaitUntilStoppedAsync(service.ID, service.Spec.Name, CancellationToken.None);
             await leases.KeepAsync(CancellationToken.None);
             var constraints = target is null ? note.Before : MovePlan.ConstraintsOn(target, note.Before);
-            await _places.StartAsync(service.ID, constraints, note.Replicas);
+            await _places.StartAsync(service.ID, constraints, note.Replicas,
+                isFirstStart: pause.Records.Any(record => record.FirstStart == FirstStart.Pending));
         }
         var records = await MoveRecords.ReadAsync(context.Api, CancellationToken.None);
         var home = records.GetValueOrDefault(pause.Volumes[0].Source);

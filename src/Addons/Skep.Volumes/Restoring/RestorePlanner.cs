@@ -41,7 +41,8 @@ public sealed class RestorePlanner(VolumeContext context)
         }
         bool WasOwn(string volume) => owners.Of(volume) is { } owner ? owner == project
             : volume.StartsWith($"{project}_", StringComparison.Ordinal) && !owners.IsUsed(volume);
-        List<string> volumes = [.. (used.Count > 0 ? used.Intersect(saved).Where(IsOwn) : saved.Where(WasOwn)).Order(StringComparer.Ordinal)];
+        List<string> volumes =
+            [.. (used.Count > 0 ? used.Intersect(saved).Where(IsOwn) : saved.Where(WasOwn)).Order(StringComparer.Ordinal)];
         return volumes.Count > 0 ? volumes
             : throw new CommandException($"no volume of a project {project} has backups in this cluster. "
                 + $"For those of another cluster, name each volume: skep volume restore {project}_data");

@@ -49,7 +49,7 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         {
             async Task<Types.Service> CreateAsync(Types.Service original, Types.ServiceSpec spec)
             {
-                spec.TaskTemplate.ContainerSpec = StartPeriods.Extend(spec.TaskTemplate.ContainerSpec!, context.Timeout);
+                spec.TaskTemplate.ContainerSpec = StartPeriods.Resume(spec.TaskTemplate.ContainerSpec!, context.Timeout, hasNewData: true);
                 twins.Add((await api.Services.CreateAsync(spec, cancellation), original.Spec.Name));
                 return new() { ID = twins[^1].Id, Spec = spec };
             }

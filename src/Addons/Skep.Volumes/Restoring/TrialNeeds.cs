@@ -55,7 +55,8 @@ internal sealed class TrialNeeds(VolumeMap map, Dictionary<string, BackupRecord>
         bool IsSaved(string name) => records.GetValueOrDefault(name)?.State.Saved is not null;
         try
         {
-            return IsSaved(volume) && map.PlanBackup(volume) is var other && other.Names.All(IsSaved) && !other.Names.Any(plan.Names.Contains)
+            return IsSaved(volume) && map.PlanBackup(volume) is var other && other.Names.All(IsSaved)
+                && !other.Names.Any(plan.Names.Contains)
                 ? new(other, [.. other.Names.Select(name => BackupLocation.Of(records[name]))])
                 : null;
         }

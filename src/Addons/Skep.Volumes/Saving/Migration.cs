@@ -17,7 +17,8 @@ public sealed record Migration(string Job, int Release)
         var words = restored?.Split(' ') ?? [];
         var since = long.TryParse(words.FirstOrDefault(), CultureInfo.InvariantCulture, out var time) ? time : 0;
         int FirstWith(WantedService job) => history.All
-            .First(release => release.FindService(job.Name) is { } same && (same == job || SpecDiff.Of(same.Spec, job.Spec, new()).Count == 0))
+            .First(release => release.FindService(job.Name) is { } same
+                && (same == job || SpecDiff.Of(same.Spec, job.Spec, new()).Count == 0))
             .Number;
         var later =
             from release in history.All

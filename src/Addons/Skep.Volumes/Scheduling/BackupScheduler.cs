@@ -153,7 +153,8 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         _runs.Add(new(jobs.SelectMany(job => job.Plan.Names).ToHashSet(), context.Clock.GetTimestamp(), work));
 
     /// <summary>A rollback may come before the next backup. An update in progress may still be undone.</summary>
-    private async Task FollowPolicyAsync(BackupRecord record, List<Types.Service> users, VolumeOwners owners, CancellationToken cancellation)
+    private async Task FollowPolicyAsync(
+        BackupRecord record, List<Types.Service> users, VolumeOwners owners, CancellationToken cancellation)
     {
         try
         {

@@ -72,8 +72,19 @@ internal static class NodeEngine
             throw new CommandException($"the container {user.Names?[0].TrimStart('/')} uses {volume}. Remove the container first");
         foreach (var container in users)
             await engine.Containers.EnsureDeletedAsync(container.Id, CancellationToken.None);
-        await engine.Volumes.EnsureDeletedAsync(volume, CancellationToken.None);
-        return true;
+        // An engine stops listing a container that it removes before it releases the container's volumes.
+        for (var poller = new Poller(TimeProvider.System, HelperEndTimeout); ; await poller.NextAsync(CancellationToken.None))
+        {
+            try
+            {
+                await engine.Volumes.EnsureDeletedAsync(volume, CancellationToken.None);
+                return true;
+            }
+            catch (DockerException e) when (e.IsInUse && !poller.HasTimedOut)
+            {
+                // The next attempt finds it free.
+            }
+        }
     }
 
     /// <inheritdoc cref="HelperRequest.ListWriters"/>

@@ -44,6 +44,23 @@ public static class StartPeriods
             : Extend(container, container.Healthcheck ?? new(), timeout);
     }
 
+    /// <summary>
+    /// For a deployed service that starts again after a pause. On the data that it ran on, only the interval of its check
+    /// would keep it from its clients. On new data, an early check could pass while the database initializes.
+    /// </summary>
+    public static ContainerSpec Resume(ContainerSpec container, TimeSpan timeout, bool hasNewData)
+    {
+        var copy = ServiceSpecs.Copy(hasNewData ? Extend(container, timeout) : container);
+        // Only an interval that Skep has set may change: any other would be drift.
+        if (copy.Healthcheck is not { StartInterval: > 0 } check || Declared(copy).Healthcheck!.StartInterval != 0)
+            return copy;
+        var usual = check.Interval > 0 ? Math.Min(check.Interval, DefaultStartInterval) : DefaultStartInterval;
+        check.StartInterval = !hasNewData ? Math.Min(check.StartInterval, QuickStartInterval)
+            : check.StartInterval == QuickStartInterval ? usual
+            : check.StartInterval;
+        return copy;
+    }
+
     /// <summary>Changes only a step whose tasks are all new anyway.</summary>
     internal static ServiceStep Extend(ServiceStep step, PlanOptions options)
     {

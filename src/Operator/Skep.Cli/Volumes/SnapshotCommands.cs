@@ -47,7 +47,8 @@ internal static class SnapshotCommands
                         ["excluded"] = Json.Array(contents.Excluded),
                         ["savedWith"] = Json.Array(contents.SavedWith),
                         ["migrations"] = Json.Array(
-                            contents.Migrations.Select(migration => new JsonObject { ["job"] = migration.Job, ["release"] = migration.Release })),
+                            contents.Migrations.Select(migration =>
+                                new JsonObject { ["job"] = migration.Job, ["release"] = migration.Release })),
                     },
                 });
             }

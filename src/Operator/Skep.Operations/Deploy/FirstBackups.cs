@@ -28,9 +28,10 @@ internal static class FirstBackups
             foreach (var volume in project.Volumes.Where(row => row.Backup?.Saved is null).Select(row => row.Name).Intersect(added))
             {
                 var policies = BackupPolicy.Of(services.Where(service => VolumeUse.Scheduled([service]).Contains(volume)));
+                var due = policies.Min(one => one.Policy.Schedule?.After(context.Clock.GetUtcNow()));
                 context.Report(isDisabled
                     ? $"warning: {volume} gets no backups until an admin runs: {VolumeLabels.UpCommand}"
-                    : $"note: {BackupState.FirstBackupText(volume, policies.Min(one => one.Policy.Schedule?.After(context.Clock.GetUtcNow())))}");
+                    : $"note: {BackupState.FirstBackupText(volume, due)}");
             }
         }
         catch (CommandException e)

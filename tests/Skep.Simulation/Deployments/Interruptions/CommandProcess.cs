@@ -13,7 +13,7 @@ internal sealed class CommandProcess(SimulatedCluster cluster, InMemoryApi api, 
 {
     private readonly TaskCompletionSource _stopped = new(), _woken = new();
     private readonly SleepingClock _clock = new(cluster.Clock.ForProcess(() => true));
-    private string _lastPath = "";
+    private readonly DiagnosisFilter _diagnosis = new();
     private Task _running = Task.CompletedTask;
 
     public Permit Permit { get; init; } = Permit.All;
@@ -74,11 +74,8 @@ internal sealed class CommandProcess(SimulatedCluster cluster, InMemoryApi api, 
         if (IsStopped)
             await _woken.Task;
         // The explanation of a failure uses the thread pool.
-        var isDiagnosis = request.Path.StartsWith("/skep/view", StringComparison.Ordinal)
-            || (_lastPath, request.Path) is ("/version", "/info");
-        _lastPath = request.Path is "/_ping" or "/swarm" ? _lastPath : request.Path;
-        if (isDiagnosis)
-            return ApiResponse.Error(503, "not simulated");
+        if (_diagnosis.Refuse(request) is { } refusal)
+            return refusal;
 
         request = request with { Permit = Permit };
         var response = await (Interceptor?.Invoke(request, api.SendAsync) ?? api.SendAsync(request));

@@ -52,7 +52,8 @@ internal class OwnerMutant : VolumeMutant
         public override async Task<object?> AskAsync(HelperRequest request, Func<HelperRequest, Task<object?>> next)
         {
             var reply = await next(request);
-            return reply is DiskReport disk ? disk with { Volumes = [.. disk.Volumes.Select(volume => volume with { Bytes = 10 })] } : reply;
+            return reply is DiskReport disk
+                ? disk with { Volumes = [.. disk.Volumes.Select(volume => volume with { Bytes = 10 })] } : reply;
         }
     }
 

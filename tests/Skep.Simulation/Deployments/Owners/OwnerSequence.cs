@@ -69,7 +69,7 @@ internal sealed class OwnerSequence
     /// <summary>An empty database loads its dump, and each container's start is a write.</summary>
     private void OnStarting(Container container)
     {
-        if (container is { Service: "own_db", Volumes: [{ Writes: [] } data, var dump] })
+        if (container is { Service: "own_db", Volumes: [var data, var dump] } && !data.Writes.Contains(SimulatedDisks.Bulk))
             data.Writes.AddRange(dump.Writes);
         if (container.Service == "own_migrate")
             Database?.Volumes.ForEach(copy => copy.Writes.Add(Migrated + container.Shape.Tag.Split(':')[1]));
@@ -120,7 +120,8 @@ internal sealed class OwnerSequence
     {
         await BackUpAsync();
         var before = Snapshots[^1];
-        await DeployAsync(_owner with { HasDump = !_owner.HasDump });
+        _owner = _owner with { HasDump = !_owner.HasDump };
+        await MustAsync($"deploy own {OwnerFile.Dump}");
         if (Database?.Volumes is [var data, var dump])
             _world.Disks.Replace(dump, data.Writes);
         await RestoreAsync(before);
@@ -224,8 +225,9 @@ internal sealed class OwnerSequence
         var options = new DeployOptions { Timeout = context.Timeout, Volumes = new VolumeAccess(context) };
         return command.Split(' ') switch
         {
-            ["deploy", var project] => new DeployEngine(context.Deploy)
-                .DeployAsync(project == OwnerFile.Name ? _owner.ToDeployment() : _neighbour.ToDeployment(), options, cancellation),
+            ["deploy", var project, .. var abandoned] => new DeployEngine(context.Deploy).DeployAsync(
+                project == OwnerFile.Name ? _owner.ToDeployment() : _neighbour.ToDeployment(),
+                options with { AbandonedVolumes = abandoned.ToHashSet() }, cancellation),
             ["rollback", var project, .. var volumes] =>
                 new DataRollback(context, project, options) { Volumes = _mutant.NamedVolumes(volumes) }
                     .RunAsync(release: null, choice: null, cancellation),

@@ -16,7 +16,7 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _killed = new();
-    private string _lastPath = "";
+    private readonly DiagnosisFilter _diagnosis = new();
     private bool _hasLocked;
 
     public event Action? PlanShown;
@@ -101,8 +101,8 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
         await HangIfKilledAsync();
-        if (IsDiagnosis(request))
-            return ApiResponse.Error(503, "not simulated");
+        if (_diagnosis.Refuse(request) is { } refusal)
+            return refusal;
         var response = await mutant.SendAsync(request, command, request.IsWrite ? WriteAsync : api.SendAsync);
         if (request.IsWrite && command.Writes.Count == command.KilledAfter && command.KilledAfter > 0)
         {
@@ -111,17 +111,6 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
         }
         await HangIfKilledAsync();
         return response;
-    }
-
-    /// <summary>
-    /// Whether it begins the explanation of a failure, as skep why gives it. That code uses the thread pool.
-    /// </summary>
-    private bool IsDiagnosis(ApiRequest request)
-    {
-        var followsVersion = _lastPath == "/version";
-        _lastPath = request.Path is "/_ping" or "/swarm" ? _lastPath : request.Path;
-        return request.Path.StartsWith("/skep/view", StringComparison.Ordinal)
-            || (followsVersion && request.Path == "/info");
     }
 
     private Task HangIfKilledAsync() => IsAlive ? Task.CompletedTask : new TaskCompletionSource().Task;

@@ -19,6 +19,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     private readonly TaskCompletionSource _killed = new();
     private readonly CancellationTokenSource _interrupted = new();
     private readonly List<SimulatedHelper> _helpers = [];
+    private readonly DiagnosisFilter _diagnosis = new();
     private int _steps;
 
     /// <summary>The number of the step after which <see cref="Fault"/> strikes.</summary>
@@ -115,6 +116,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     private async Task<ApiResponse> SendAsync(ApiRequest request)
     {
         await HangIfKilledAsync();
+        if (_diagnosis.Refuse(request) is { } refusal)
+            return refusal;
         var response = await world.Mutant.SendAsync(request with { Permit = Permit }, world.Api.SendAsync);
         // Renewals of leases would be most of the steps.
         if (request.IsWrite && !request.Body.Contains(".lease", StringComparison.Ordinal))

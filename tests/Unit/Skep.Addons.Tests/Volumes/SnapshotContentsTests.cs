@@ -46,7 +46,8 @@ public sealed class SnapshotContentsTests
     [Fact]
     public void The_warning_of_a_later_migration_names_the_snapshot_before_it()
     {
-        List<Snapshot> all = [SnapshotOf("first", 1, migrated: 1), SnapshotOf("second", 2, migrated: 2), SnapshotOf("third", 3, migrated: 2)];
+        List<Snapshot> all =
+            [SnapshotOf("first", 1, migrated: 1), SnapshotOf("second", 2, migrated: 2), SnapshotOf("third", 3, migrated: 2)];
         Assert.EndsWith("--snapshot first", new ContentChecks("app_data", all[2]).MigrationWarning(release: 1, all));
         Assert.Null(new ContentChecks("app_data", all[2]).MigrationWarning(release: 2, all));
     }

@@ -45,6 +45,7 @@ public sealed class VolumeOwnersTests
         Dictionary<string, string> labels = new() { [DockerLabels.Stack] = words[0] };
         var mount = VolumeUse.Plain(volume);
         (mount.ReadOnly, mount.VolumeOptions) = (words.Contains("ro"), words.Contains("external") ? null : new() { Labels = labels });
-        return new() { Spec = new() { Name = words[0], Labels = labels, TaskTemplate = new() { ContainerSpec = new() { Mounts = [mount] } } } };
+        return new()
+            { Spec = new() { Name = words[0], Labels = labels, TaskTemplate = new() { ContainerSpec = new() { Mounts = [mount] } } } };
     }
 }

@@ -33,6 +33,28 @@ public sealed class FirstStartPlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_paused_service_is_checked_quickly_unless_its_data_is_new_and_that_is_no_change()
+    {
+        Apply(PlanWithin(300, Checked(0, 5)));
+        var task = Services[0].Spec.TaskTemplate;
+        foreach (var (hasNewData, interval) in ((bool, long)[])[(false, Second / 4), (true, 5 * Second)])
+        {
+            task.ContainerSpec = Skep.Planning.Starting.StartPeriods.Resume(task.ContainerSpec!, TimeSpan.FromSeconds(300), hasNewData);
+            Assert.Equal(interval, task.ContainerSpec.Healthcheck!.StartInterval);
+            Assert.True(PlanWithin(300, Checked(0, 5)).IsEmpty);
+        }
+    }
+
+    [Fact]
+    public void A_paused_service_keeps_the_start_interval_that_its_file_sets()
+    {
+        Apply(PlanWithin(300, With(Checked(0, 5), spec => spec.TaskTemplate.ContainerSpec!.Healthcheck!.StartInterval = 2 * Second)));
+        var container = Services[0].Spec.TaskTemplate.ContainerSpec!;
+        var resumed = Skep.Planning.Starting.StartPeriods.Resume(container, TimeSpan.FromSeconds(300), hasNewData: false);
+        Assert.Equal(2 * Second, resumed.Healthcheck!.StartInterval);
+    }
+
+    [Fact]
     public void Another_timeout_is_no_change_but_another_start_period_is()
     {
         Apply(PlanWithin(300, Checked(10, 2)));
