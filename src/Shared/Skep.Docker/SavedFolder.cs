@@ -86,7 +86,7 @@ public sealed partial record SavedFolder(string Project, string Path)
 
     /// <summary>Whether another path is this folder, or is above or below it.</summary>
     public bool Overlaps(string path) => path?.StartsWith('/') == true && Clean(path).TrimEnd('/') is var other
-        && (MountStorage.IsWithin(other, Path) || MountStorage.IsWithin(Path, other));
+        && (MountStorage.IsWithin(other, Path.TrimEnd('/')) || MountStorage.IsWithin(Path, other));
 
     public Types.Mount MountAt(string target, bool isReadOnly = false) => new()
     {
