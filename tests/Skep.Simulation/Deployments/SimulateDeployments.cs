@@ -15,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--storage|--files|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--storage|--owners|--files|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -24,6 +24,7 @@ internal static class SimulateDeployments
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
           --data         run deployments and rollbacks across moves, restores, and restores of the cluster's state
+          --owners       run backups, restores and rollbacks of two projects that mount one volume
           --storage      run deployments that change between volumes, host folders and shared storage
           --files        run the life of a database that gets from a single file into a folder
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
@@ -49,7 +50,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" or "--data" or "--storage" or "--files" or "--lifecycle" or "--tenants" =>
+                "--nodes" or "--volumes" or "--data" or "--storage" or "--owners" or "--files" or "--lifecycle" or "--tenants" =>
                     (kind = args[i]).Length > 0,
                 _ => false,
             };
@@ -68,6 +69,7 @@ internal static class SimulateDeployments
                 "--nodes" => new NodeMutant(),
                 "--volumes" => new VolumeMutant(),
                 "--data" => new DataMutant(),
+                "--owners" => new Owners.OwnerMutant(),
                 "--storage" => new StorageMutant(),
                 "--files" => new Files.FileMutant(),
                 "--lifecycle" => new LifecycleMutant(),
@@ -83,6 +85,7 @@ internal static class SimulateDeployments
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
         Files.FileMutant ofFiles => new Files.FileSequence(seed, ofFiles, trace).Run(),
         DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
+        Owners.OwnerMutant ofOwners => new Owners.OwnerSequence(seed, ofOwners, trace).Run(),
         StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),

@@ -121,8 +121,8 @@ internal sealed class ServicePlaces(VolumeContext context)
         {
             started = spec.Mode.Replicated?.Replicas is ulong scaled and > 0 ? scaled : replicas;
             spec.Mode.Replicated!.Replicas = started;
-            if (isFirstStart && spec.TaskTemplate.ContainerSpec is { } container)
-                spec.TaskTemplate.ContainerSpec = StartPeriods.Extend(container, context.Timeout);
+            if (spec.TaskTemplate.ContainerSpec is { } container)
+                spec.TaskTemplate.ContainerSpec = StartPeriods.Resume(container, context.Timeout, isFirstStart);
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
         }, CancellationToken.None);
         return started;

@@ -152,7 +152,11 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         {
             if (failure is LeaseLostException lost)
                 throw lost;
-            var ended = release is null ? null : release with { Outcome = isInterrupted ? Release.Interrupted : Release.Failed };
+            var ended = release is null ? null : release with
+            {
+                Outcome = isInterrupted ? Release.Interrupted : Release.Failed,
+                SkippedJobs = [.. plan.Services.Where(step => step.Wanted.RunsOnce).Select(step => step.Name).Except(_writer.Written)],
+            };
             if (ended is not null)
                 await SaveAsync(ended with { IsMixed = true, Removed = _releases.Latest!.Removed }, CancellationToken.None);
             var damaged = await _untried.FailAsync(cancellation);
