@@ -13,9 +13,9 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
     public bool IsPresent { get; init; }
 
     /// <summary>The tasks on the new storage, if the service may have acknowledged a write there. Otherwise none.</summary>
-    /// <param name="isAwaited">Whether a dependent service was started because this one had become healthy.</param>
-    public IReadOnlyList<SwarmTask> ServingTasks(ClusterFacts cluster, bool isAwaited) =>
-        ServingTasks(cluster.FindService(Step.Name), To, cluster, isAwaited);
+    /// <param name="wasReady">Whether the deployment has seen the service ready, whatever has happened to it since.</param>
+    public IReadOnlyList<SwarmTask> ServingTasks(ClusterFacts cluster, bool wasReady) =>
+        ServingTasks(cluster.FindService(Step.Name), To, cluster, wasReady);
 
     internal static List<StorageChange> Of(DeployPlan plan, ClusterFacts cluster) => plan.Release.IsAddon ? [] :
     [
@@ -35,7 +35,7 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
         DataOf(spec).Any(mount => mount.Source == source && mount.Target == target);
 
     /// <summary>A service that only crashes has acknowledged nothing, though one of its tasks may run for a moment.</summary>
-    private static List<SwarmTask> ServingTasks(Service? service, Mount mount, ClusterFacts cluster, bool isAwaited)
+    private static List<SwarmTask> ServingTasks(Service? service, Mount mount, ClusterFacts cluster, bool wasReady)
     {
         // Older tasks may be from an earlier time on the same storage.
         var tasks = cluster.Tasks[service?.ID ?? ""].Where(task => task.HasStarted())
@@ -48,7 +48,7 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
             TaskState.Running when cluster.Time - task.Status.Timestamp?.ToDateTimeOffset() >= ServingTime => true,
             _ => !hasCrashed,
         };
-        return isAwaited || tasks.Exists(HasServed) ? tasks : [];
+        return wasReady || tasks.Exists(HasServed) ? tasks : [];
     }
 
     /// <summary>A command that has failed or was killed may have left a service with other storage than the release has.</summary>
@@ -59,7 +59,7 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
         var running = step.Present?.Spec ?? (released is null ? plan.RenamedFrom(step).FirstOrDefault() : null);
         bool HasReplaced(Mount mount) => DataOf(released).Any(old => old.Target == mount.Target && old.Source != mount.Source);
         var present = DataOf(running)
-            .Where(mount => !HasReplaced(mount) || ServingTasks(step.Present, mount, cluster, isAwaited: false).Count > 0).ToList();
+            .Where(mount => !HasReplaced(mount) || ServingTasks(step.Present, mount, cluster, wasReady: false).Count > 0).ToList();
         foreach (var mount in present)
             yield return (running!, mount, true);
         foreach (var mount in DataOf(released))

@@ -67,10 +67,8 @@ internal sealed class DepartureRun(DeployContext context, DeployPlan plan, Deplo
     /// <summary>Only while the services are stopped can their storage prove that it has taken no write.</summary>
     private async Task<bool> HasTakenWritesAsync(List<StorageChange> changes, ProjectWriter writer)
     {
-        bool IsAwaited(StorageChange change) => plan.Services.Any(other =>
-            writer.Written.Contains(other.Name) && other.Wanted.After.GetValueOrDefault(change.Step.Wanted.Key) == Readiness.Healthy);
         var cluster = await _reader.ReadWithAllNodesAsync(plan.Release, CancellationToken.None);
-        var tasks = changes.SelectMany(change => change.ServingTasks(cluster, IsAwaited(change))).ToList();
+        var tasks = changes.SelectMany(change => change.ServingTasks(cluster, writer.Ready.Contains(change.Step.Name))).ToList();
         if (tasks.Count == 0)
             return false;
         var services = changes.Select(change => cluster.FindService(change.Step.Name)).OfType<Types.Service>().Distinct().ToList();

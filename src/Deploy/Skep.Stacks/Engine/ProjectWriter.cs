@@ -25,6 +25,9 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
     /// <summary>The names of the services that it has created, updated or removed, or may have.</summary>
     public HashSet<string> Written { get; } = [];
 
+    /// <summary>The names of the services that have been ready since, and so may have acknowledged writes.</summary>
+    public HashSet<string> Ready { get; } = [];
+
     public async Task CreateObjectsAsync(DeployPlan plan, CancellationToken cancellation)
     {
         foreach (var network in plan.Networks)

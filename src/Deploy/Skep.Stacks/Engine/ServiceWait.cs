@@ -110,6 +110,8 @@ internal sealed class ServiceWait(
                 {
                     open.Remove(step);
                     wait.Restart();
+                    if (readiness != Readiness.Started)
+                        writer.Ready.Add(step.Name);
                     if (readiness is null)
                     {
                         _fresh.Remove(step);

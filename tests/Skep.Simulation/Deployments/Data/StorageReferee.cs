@@ -19,7 +19,12 @@ internal sealed class StorageReferee(VolumeWorld world, Violated violated)
     public bool IsDeleted { get; set; }
 
     /// <summary>The storage on which the database runs; null while it does not.</summary>
-    public VolumeCopy? Data => _cluster.Containers.FindLast(container => container is { IsRunning: true, Service: "app_db" })?.Volumes[0];
+    public VolumeCopy? Data => Database?.Volumes[0];
+
+    public Container? Database => _cluster.Containers.FindLast(container => container is { IsRunning: true, Service: "app_db" });
+
+    /// <summary>The user has decided to continue without the acknowledged writes.</summary>
+    public void GiveUp() => _acknowledged.Clear();
 
     public void Start()
     {

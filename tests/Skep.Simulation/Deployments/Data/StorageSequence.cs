@@ -7,6 +7,7 @@ using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
 using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 using Skep.Volumes;
 using Skep.Volumes.Generations;
 
@@ -35,6 +36,7 @@ internal sealed class StorageSequence
     private readonly List<(byte[] State, List<string> Used)> _states = [];
     private List<string> _used = [];
     private StorageFile _file;
+    private bool _crashesWhenReady;
 
     public StorageSequence(int seed, StorageMutant mutant, TextWriter? trace = null)
     {
@@ -75,8 +77,8 @@ internal sealed class StorageSequence
             if (_referee.Data?.Name != _file.Storage)
                 Violate(Invariant.NoFlag, $"the database does not run on {_file.Storage}");
         }
-        if (IsOnVolume && !IsStock)
-            await DeleteAfterMoveAsync();
+        if (!IsStock)
+            await (IsOnVolume && _random.Next(3) > 0 ? DeleteAfterMoveAsync() : ReturnByDecisionAsync());
     }
 
     private Task StepAsync(int kind) => kind switch
@@ -117,8 +119,9 @@ internal sealed class StorageSequence
         _referee.IsIdle = _random.Next(2) == 0;
         var target = Home.Volumes[next.Storage];
         var changed = _world.Disks.StateOf(target).Changed;
+        _crashesWhenReady = _random.Next(3) == 0;
         var failed = await DeployAsync(next with { Broken = Pick(["db", "web", "web"]) }, abandoned: _file.Storage);
-        _referee.IsIdle = false;
+        (_referee.IsIdle, _crashesWhenReady) = (false, false);
         if (_world.Disks.StateOf(target).Changed == changed)
         {
             if (_referee.Data?.Name != _file.Storage)
@@ -178,15 +181,42 @@ internal sealed class StorageSequence
 
     private async Task RestoreStateAsync()
     {
-        _cluster.Trace.Note("skep cluster restore");
-        _counts.Add("cluster restore");
         (var state, _used) = Pick(_states);
-        await _cluster.RestoreStateAsync(state, store => RestoredRecords.Unconfirm(store, _cluster.Clock.Wall, _cluster.NewId));
-        await ConfirmAsync();
+        await RestoreAsync(state);
         if (_random.Next(2) == 0)
             CheckAdvice(await DeployAsync(_file with { Storage = Pick(_used) }));
         Require(await DeployAsync(_file));
     }
+
+    private async Task RestoreAsync(byte[] state)
+    {
+        _cluster.Trace.Note("skep cluster restore");
+        _counts.Add("cluster restore");
+        await _cluster.RestoreStateAsync(state, store => RestoredRecords.Unconfirm(store, _cluster.Clock.Wall, _cluster.NewId));
+        await ConfirmAsync();
+    }
+
+    /// <summary>The user wants the first storage after all. A second restore of the state must not ask again.</summary>
+    private async Task ReturnByDecisionAsync()
+    {
+        var (state, first) = (_states[0].State, _states[0].Used[0]);
+        await RestoreAsync(state);
+        _referee.IsIdle = true;
+        _referee.GiveUp();
+        if (first != _file.Storage)
+            Require(await (_random.Next(2) == 0 ? DeployAsync(new(first), abandoned: _file.Storage) : AcceptAsync(first)));
+        await ConfirmAsync();
+        await RestoreAsync(state);
+        if (_referee.Data?.Name != first)
+            Violate(Invariant.NoFlag, $"the database does not run on {first}, which the user has chosen");
+    }
+
+    private Task<VolumeProcess> AcceptAsync(string source) => StartAsync($"volume confirm {source} --force", async (context, token) =>
+    {
+        var (volumes, storage) = await new VolumeRecordStore(context.Api).ReadBothKindsAsync(token);
+        var record = volumes.GetValueOrDefault(source) ?? storage[Departure.NameOf(StorageFile.Name, source)];
+        await new VolumeConfirmation(context).AcceptAsync(record, token);
+    }, permit: null, killedAfter: 0);
 
     private async Task MoveThereAndBackAsync()
     {
@@ -255,6 +285,7 @@ internal sealed class StorageSequence
             Permit = permit ?? Permit.All,
             FaultAfter = killedAfter,
             Fault = running => running.Kill(),
+            OnLine = line => (_crashesWhenReady && line == "app_db is ready" ? _referee.Database : null)?.Terminate(),
         };
         await process.RunAsync(command);
         _counts.Add($"{name.Split(' ')[0]}: {process.Outcome}".ToLowerInvariant());
