@@ -43,7 +43,9 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
             catch (NodeRefusalException e) when (place.Names.FirstOrDefault(volume => MayHaveSurvived(volume, place)) is { } volume)
             {
                 var node = place.To.Description.Hostname;
-                var survived = SavedFolder.Parse(volume) is { } folder ? $"{folder.Path} has the right data" : $"{volume} is shared storage";
+                var survived = SavedFolder.Parse(volume) is { } folder
+                    ? $"{folder.Path} has the right data"
+                    : $"{volume} is shared storage";
                 faults.Add($"{NodeRecovery.WhoWaits(place)}: {e.Reason}. If {survived}: skep volume use {volume} {node}. "
                     + $"Otherwise: skep volume restore {volume} --to {node} --replace");
             }

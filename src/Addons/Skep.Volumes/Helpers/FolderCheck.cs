@@ -36,7 +36,8 @@ internal sealed class FolderCheck(Types.Node node, IReadOnlyDictionary<SavedFold
         var folders = spec.Volumes.Select(HelperSpec.FolderOf).OfType<SavedFolder>().ToList();
         if (folders.Count == 0)
             return new(spec.Node, reports);
-        if (folders.Select(folder => FolderRules.PathFault(folder) ?? StorageFault(folder, spec)).OfType<string>().ToList() is [var fault, ..])
+        var faults = folders.Select(folder => FolderRules.PathFault(folder) ?? StorageFault(folder, spec));
+        if (faults.OfType<string>().FirstOrDefault() is { } fault)
             throw new CommandException(fault);
         var host = new HelperSpec(spec.Node) { HasHost = true, CreatesFolders = spec.CreatesFolders };
         await using var helper = await Helper.StartAsync(context, host, cancellation);
@@ -73,7 +74,8 @@ internal sealed class FolderCheck(Types.Node node, IReadOnlyDictionary<SavedFold
         var (problem, remedy) = report.State switch
         {
             FolderState.Usable => ("", ""),
-            FolderState.Missing => ("does not exist", $"Check that its disk is mounted, or restore it: skep volume restore {folder.Volume}"),
+            FolderState.Missing =>
+                ("does not exist", $"Check that its disk is mounted, or restore it: skep volume restore {folder.Volume}"),
             FolderState.Link => ("is a symbolic link", "Mount the real path, and list that under x-backup's folders"),
             FolderState.NoFolder => ("is not a folder", "Mount a folder, and list that under x-backup's folders"),
             FolderState.Mount => ("is a mount of its own", "Unmount it, or mount it outside the folder"),

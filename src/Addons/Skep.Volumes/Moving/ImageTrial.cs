@@ -54,7 +54,8 @@ internal sealed class ImageTrial(VolumeContext context)
             TaskTemplate = new()
             {
                 // A folder is no program.
-                ContainerSpec = new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = [.. service.Service.Spec.UnsavedBinds()] },
+                ContainerSpec =
+                    new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = [.. service.Service.Spec.UnsavedBinds()] },
                 Resources = task.Resources,
                 Placement = new() { Constraints = [.. service.After], Platforms = task.Placement?.Platforms },
             },

@@ -260,7 +260,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"{name} also writes to the folder {folder.Source} of "
                 + $"{source.Description.Hostname}, which is a bind mount and would stay there. "
                 + (source.Status.State == NodeState.Ready ? "First replace it with a volume: skep volume import VOLUME FOLDER"
-                    : $"To continue without that folder, first run: docker service update -d --mount-rm {ShellWord.Quote(folder.Target)} {name}"));
+                    : "To continue without that folder, first run: "
+                        + $"docker service update -d --mount-rm {ShellWord.Quote(folder.Target)} {name}"));
     }
 
     private static void RefuseMisfit(Types.Service service, Types.Node source, Types.Node target)

@@ -36,7 +36,8 @@ internal sealed record TargetPlan(IReadOnlyList<string> Kept, IReadOnlyList<Help
     {
         if (volumes.Where(volume => volume.HasOtherData).Select(volume => volume.Volume).ToList() is [_, ..] others)
         {
-            var places = others.Select(volume => SavedFolder.Parse(volume) is { } folder ? $"the folder {folder.Path}" : $"a volume {volume}");
+            var places = others.Select(volume =>
+                SavedFolder.Parse(volume) is { } folder ? $"the folder {folder.Path}" : $"a volume {volume}");
             throw new NodeRefusalException($"{node.Description.Hostname} has other data in {string.Join(" and ", places)}",
                 "Choose another node, or add --replace, which keeps a copy of that data");
         }

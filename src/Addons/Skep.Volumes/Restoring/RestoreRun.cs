@@ -62,7 +62,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         // The current copy is what a restore is meant to replace. One under another name is not.
         var backups = _place.Group.Folders.Any() ? await BackupRecord.ListAsync(context.Api, cancellation) : [];
         bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume
-            && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume)) && !IsUnknownFolder(volume, backups.GetValueOrDefault(volume));
+            && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume))
+            && !IsUnknownFolder(volume, backups.GetValueOrDefault(volume));
         if (!replaces)
             TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume =>
                 !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));

@@ -92,10 +92,11 @@ internal static class NodeEngine
     {
         using var engine = Connect();
         var folder = SavedFolder.Parse(volume);
+        Filter[] filters = folder is null ? [Filter.Volume(volume)] : [];
         bool Reaches(Types.MountPoint mount) => folder?.Overlaps(mount.Source) ?? mount.Name == volume;
         return
         [
-            .. from container in await engine.Containers.ListRunningAsync(CancellationToken.None, folder is null ? [Filter.Volume(volume)] : [])
+            .. from container in await engine.Containers.ListRunningAsync(CancellationToken.None, filters)
                where container.Labels?.ContainsKey(TaskLabel) != true
                where container.Mounts?.Exists(mount => mount.RW && Reaches(mount)) == true
                select container.Names?[0].TrimStart('/') ?? container.Id,

@@ -256,7 +256,7 @@ internal static class PlanChecks
     {
         if (!VolumeLabels.HasSchedule(step.Spec.Labels))
             return null;
-        if (!step.Spec.Mounts().Any(VolumeLabels.IsNamed))
+        if (!SavedFolder.WithVolumes(step.Spec).Any())
             return "the service has no named volume, so nothing is backed up";
         var hasTemplate = step.Spec.Mounts().Any(mount => VolumeLabels.IsNamed(mount) && mount.Source.Contains("{{", StringComparison.Ordinal));
         if (hasTemplate || step.Spec.IsPerNode())

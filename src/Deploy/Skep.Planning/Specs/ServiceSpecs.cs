@@ -79,7 +79,8 @@ public static class ServiceSpecs
     public static IEnumerable<string> FolderVolumes(this ServiceSpec spec) => SavedFolder.AllOf(spec).Select(folder => folder.Volume);
 
     /// <summary>All that can have a record: its local volumes and its saved folders.</summary>
-    public static IEnumerable<string> RecordedVolumes(this ServiceSpec spec) => spec.TaskTemplate.LocalVolumes().Concat(spec.FolderVolumes());
+    public static IEnumerable<string> RecordedVolumes(this ServiceSpec spec) =>
+        spec.TaskTemplate.LocalVolumes().Concat(spec.FolderVolumes());
 
     /// <summary>What it can write to: volumes and saved folders by their names, and other host folders by their paths.</summary>
     public static IEnumerable<string> WrittenData(this ServiceSpec spec) => spec.TaskTemplate.WrittenSources()

@@ -64,7 +64,8 @@ internal sealed class VolumePlacement
         // From its first backup on, a saved host folder has a record, and is placed like a volume.
         var folders = group.SelectMany(service => SavedFolder.AllOf(service.Spec))
             .Where(folder => _cluster.VolumeRecords.ContainsKey(folder.Volume)).ToList();
-        string NameOf(string source) => folders.Find(folder => source[0] == '/' && folder.Path == SavedFolder.Clean(source))?.Volume ?? source;
+        string NameOf(string source) =>
+            folders.Find(folder => source[0] == '/' && folder.Path == SavedFolder.Clean(source))?.Volume ?? source;
         var local = group.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes())
             .Concat(folders.Select(folder => folder.Volume)).ToHashSet();
         var locations = group.SelectMany(service => service.Data).Select(NameOf).Distinct()

@@ -165,7 +165,7 @@ public sealed class DeployEngine(DeployContext context)
         {
             await leases.ReleaseAsync();
         }
-        var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.Data).ToHashSet();
+        var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.DataNames).ToHashSet();
         var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || volume.IsUntried || started.Contains(volume.Name))
             .Select(volume => volume.Name).Union(plan.FileMoves.Select(move => move.From.Source));
         return (!options.IsProjectLocked && await leases.LockProjectAsync(plan.Project, options.Timeout, cancellation))

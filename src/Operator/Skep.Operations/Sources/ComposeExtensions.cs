@@ -47,7 +47,8 @@ internal static class ComposeExtensions
             throw new FormatException($"{place}: '{wrong}' has a colon. List only the path on the host, such as /srv/pg");
         if (paths.Count > 0)
             service.SkepLabels[Docker.SavedFolder.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
-        if (!new[] { service.Labels, service.Deploy?.Labels, service.SkepLabels }.Any(some => some?.Keys.Any(Docker.VolumeLabels.IsPolicy) == true))
+        var labels = new[] { service.Labels, service.Deploy?.Labels, service.SkepLabels };
+        if (!labels.Any(some => some?.Keys.Any(Docker.VolumeLabels.IsPolicy) == true))
             service.SkepLabels[Docker.VolumeLabels.Policy] = "daily";
     }
 

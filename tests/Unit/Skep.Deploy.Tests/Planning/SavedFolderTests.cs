@@ -61,7 +61,8 @@ public sealed class SavedFolderTests : PlanFixture
     {
         var plan = Plan(Saving("db", path));
         Assert.Empty(plan.Refusals);
-        Assert.Contains(plan.Findings, note => note.Text.EndsWith(SavedFolder.AllOf(plan.Services[0].Spec).Single().Volume, StringComparison.Ordinal));
+        Assert.Contains(plan.Findings,
+            note => note.Text.EndsWith(SavedFolder.AllOf(plan.Services[0].Spec).Single().Volume, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -85,14 +86,16 @@ public sealed class SavedFolderTests : PlanFixture
     public void A_folder_that_another_project_reads_on_its_node_is_refused(string path, string node, bool isRefused)
     {
         Run(Foreign(With(Mounting("blog_web", path), spec => spec.Mounts()[0].ReadOnly = true), node), node);
-        Assert.Equal(isRefused, Plan(s_db).Refusals.Any(refusal => refusal.Text.Contains("blog_web of another project", StringComparison.Ordinal)));
+        Assert.Equal(isRefused,
+            Plan(s_db).Refusals.Any(refusal => refusal.Text.Contains("blog_web of another project", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void A_new_mount_of_another_projects_saved_folder_is_refused()
     {
         Run(Foreign(Saving("blog_db", "/srv/pg"), "n1"));
-        Assert.Contains("blog cannot back up", Refusal(Plan(Placed(Mounting("files", "/srv"), "node.hostname==w1"))), StringComparison.Ordinal);
+        Assert.Contains("blog cannot back up",
+            Refusal(Plan(Placed(Mounting("files", "/srv"), "node.hostname==w1"))), StringComparison.Ordinal);
         Assert.Empty(Plan(Placed(Mounting("files", "/srv"), "node.hostname==w2")).Refusals);
     }
 
@@ -100,10 +103,12 @@ public sealed class SavedFolderTests : PlanFixture
     public void The_plan_names_the_writable_folders_that_a_service_with_backups_does_not_save()
     {
         var service = With(s_db, spec => spec.TaskTemplate.ContainerSpec!.Mounts!.AddRange(
-            Bind("/srv/media"), Bind("/var/run/docker.sock"), new() { Type = "bind", Source = "/srv/music", Target = "/m", ReadOnly = true }));
+            Bind("/srv/media"), Bind("/var/run/docker.sock"),
+            new() { Type = "bind", Source = "/srv/music", Target = "/m", ReadOnly = true }));
         Assert.Contains(Plan(service).Findings, note => note is { IsRefusal: false }
             && note.Text.StartsWith("db writes to /srv/media, which is not backed up", StringComparison.Ordinal));
-        Assert.DoesNotContain(Plan(Mounting("db", "/srv/media")).Findings, note => note.Text.Contains("backed up", StringComparison.Ordinal));
+        Assert.DoesNotContain(Plan(Mounting("db", "/srv/media")).Findings,
+            note => note.Text.Contains("backed up", StringComparison.Ordinal));
     }
 
     [Fact]
