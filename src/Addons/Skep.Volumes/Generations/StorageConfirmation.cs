@@ -34,9 +34,8 @@ internal sealed class StorageConfirmation(VolumeContext context)
         if (old.Doubt == VolumeDoubt.Unconfirmed)
         {
             var stamp = await NewestStampAsync(old, usable, survey, cancellation);
-            record = stamp?.Generation > old.Generation
-                ? new(old.Volume, old.Id, stamp.NodeId, stamp.Hostname) { Source = old.Source, Generation = stamp.Generation, Left = stamp.Left }
-                : old;
+            if (stamp?.Generation > old.Generation)
+                record = old with { NodeId = stamp.NodeId, Hostname = stamp.Hostname, Generation = stamp.Generation, Left = stamp.Left };
             record = record with { Doubt = record.Left is null ? VolumeDoubt.None : VolumeDoubt.Left };
         }
         if (usable.Find(node => record.Unchecked.Names.Contains(node.Description.Hostname)) is { } unaware)

@@ -46,7 +46,8 @@ internal static class ReturnChecks
     private static bool WasLeft(ServiceStep step, Mount mount, VolumeRecord? record, ReleaseHistory history)
     {
         var releases = history.All.Where(release => release.Outcome == Release.Succeeded).ToList();
-        var last = releases.FindLastIndex(release => StorageChange.Writes(release.FindService(step.Name)?.Spec, mount.Source, mount.Target));
+        var last = releases.FindLastIndex(
+            release => StorageChange.Writes(release.FindService(step.Name)?.Spec, mount.Source, mount.Target));
         // An import or restore since then was meant to fill it.
         var isRefilled = record is { Replaced: > 0 } && record.Replaced > releases.ElementAtOrDefault(last + 1)?.Time.ToUnixTimeSeconds();
         return last >= 0 && !isRefilled;

@@ -60,7 +60,8 @@ internal static class DataNotes
         let remedy = twin is null ? ""
             : $". If {twin} is this project under another name, add -p {twin}, or first run: skep down -p {twin}. "
                 + $"To let both write: {PlanOptions.AbandonOption} {source}"
-        select new Finding($"services.{step.Wanted.Key}.volumes", $"{user} also uses {source}{effect}{remedy}", IsRefusal: twin is not null);
+        select new Finding(
+            $"services.{step.Wanted.Key}.volumes", $"{user} also uses {source}{effect}{remedy}", IsRefusal: twin is not null);
 
     /// <summary>Projects may share a volume, but a second instance of one service on it is the result of a rename.</summary>
     /// <returns>The other project, if the step adds a writer to a local volume on which that project runs the same service.</returns>

@@ -112,7 +112,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
                 if (Unconfirmed(deployment, cluster) is not { } record || options.IsDryRun
                     || context.Clock.GetElapsedTime(began) > ConfirmationTimeout)
                     return cluster;
-                context.Progress.Waiting($"waiting until the nodes have confirmed which copy of {record.Source ?? record.Volume} is current");
+                context.Progress.Waiting(
+                    $"waiting until the nodes have confirmed which copy of {record.Source ?? record.Volume} is current");
             }
             else if (access is not null && ResumedServices.In(cluster, paused) is { } resumed)
             {

@@ -114,7 +114,8 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         }
         else
         {
-            var mounts = Spec.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume || cluster.HostFolders.Contains(mount.Source));
+            var mounts = Spec.Mounts.Where(
+                mount => mount.Type == Wire.Mount.Types.Type.Volume || cluster.HostFolders.Contains(mount.Source));
             Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(
                 mount.Source.Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
             Become(TaskState.Ready);

@@ -13,7 +13,8 @@ internal class StorageMutant : VolumeMutant
         ["ForgetsDepartures"] = () => new WithoutLabel(Invariant.CurrentWrites, "volume.left"),
         ["ForgetsOldCopies"] = () => new WithoutLabel(Invariant.CurrentCopy, "volume.old-copies"),
         ["ForgetsMovedCopies"] = () => new WithoutLabel(Invariant.NoFlag, "volume.moved"),
-        ["HidesVolumeDepartures"] = () => new OfDisks(Invariant.CurrentWrites, disk => WithoutDepartures(disk, StorageFile.Volumes.Contains)),
+        ["HidesVolumeDepartures"] = () => new OfDisks(
+            Invariant.CurrentWrites, disk => WithoutDepartures(disk, StorageFile.Volumes.Contains)),
         ["HidesOtherDepartures"] = () => new OfDisks(
             Invariant.CurrentWrites, disk => WithoutDepartures(disk, name => !StorageFile.Volumes.Contains(name))),
         ["HidesNewWrites"] = () => new OfDisks(Invariant.CurrentWrites, disk => ChangedAt(disk, DateTimeOffset.MinValue)),

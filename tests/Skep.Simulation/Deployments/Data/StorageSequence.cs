@@ -268,8 +268,8 @@ internal sealed class StorageSequence
             return engine.DeployAsync(file.ToDeployment(), options, token);
         }, byDeployer ? s_deployer : Permit.All, killedAfter);
 
-    private Task<VolumeProcess> VolumeAsync(string command, int killedAfter = 0) =>
-        StartAsync($"volume {command}", (context, token) => VolumeCommands.RunAsync($"volume {command}", context, token), null, killedAfter);
+    private Task<VolumeProcess> VolumeAsync(string command, int killedAfter = 0) => StartAsync(
+        $"volume {command}", (context, token) => VolumeCommands.RunAsync($"volume {command}", context, token), null, killedAfter);
 
     private Task<VolumeProcess> RunAsync(
         string name, Func<DeployEngine, DeployOptions, CancellationToken, Task> command, Permit? permit = null, int killedAfter = 0) =>

@@ -96,7 +96,8 @@ public sealed class ReturnPlanTests : PlanFixture
     [Fact]
     public void Down_keeps_a_volume_that_is_declared_shared()
     {
-        Deploy(With(Wanted("db", "media") with { Data = [] }, spec => spec.Mounts()[0].VolumeOptions!.Labels![MountStorage.Label] = "true"));
+        Deploy(With(Wanted("db", "media") with { Data = [] },
+            spec => spec.Mounts()[0].VolumeOptions!.Labels![MountStorage.Label] = "true"));
         Assert.Equal("it is shared storage", Assert.Single(ProjectVolume.Of("shop", Cluster, Releases)).KeptBecause);
     }
 
