@@ -30,6 +30,7 @@ internal static class Invariant
     public const string SchemaMatches = "exit 0 means that the data is initialised, and has the release's schema";
     public const string NoOldBackup = "a copy that went back in time is reported, and not backed up";
     public const string NoFlag = "every safe sequence of data commands succeeds without a flag";
+    public const string OwnFolders = "Skep reads and replaces only the host folders that are a project's own, and an admin has listed";
 
     public const string OwnData = "a command stops, saves and replaces only the volumes that its project owns, or that it names";
     public const string TrueSnapshot = "a restore that yields less or other data than it seems to says so, or is refused";

@@ -15,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--storage|--owners|--files|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--storage|--folders|--owners|--files|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -27,6 +27,7 @@ internal static class SimulateDeployments
           --owners       run backups, restores and rollbacks of two projects that mount one volume
           --storage      run deployments that change between volumes, host folders and shared storage
           --files        run the life of a database that gets from a single file into a folder
+          --folders      run backups, restores and recoveries of host folders
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --tenants      run the commands and requests of two deployers and a namespace
           --keep-going   report every sequence that fails, not only the first
@@ -50,6 +51,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
+                "--folders" => (kind = args[i]).Length > 0,
                 "--nodes" or "--volumes" or "--data" or "--storage" or "--owners" or "--files" or "--lifecycle" or "--tenants" =>
                     (kind = args[i]).Length > 0,
                 _ => false,
@@ -71,6 +73,7 @@ internal static class SimulateDeployments
                 "--data" => new DataMutant(),
                 "--owners" => new Owners.OwnerMutant(),
                 "--storage" => new StorageMutant(),
+                "--folders" => new Folders.FolderMutant(),
                 "--files" => new Files.FileMutant(),
                 "--lifecycle" => new LifecycleMutant(),
                 "--tenants" => new TenantMutant(),
@@ -86,6 +89,7 @@ internal static class SimulateDeployments
         Files.FileMutant ofFiles => new Files.FileSequence(seed, ofFiles, trace).Run(),
         DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
         Owners.OwnerMutant ofOwners => new Owners.OwnerSequence(seed, ofOwners, trace).Run(),
+        Folders.FolderMutant ofFolders => new Folders.FolderSequence(seed, ofFolders, trace).Run(),
         StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),

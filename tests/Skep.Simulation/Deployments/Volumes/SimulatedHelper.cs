@@ -48,7 +48,8 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
         if (request is Swap swap)
             return await SwapAsync(swap);
         var before = (request is Receive ? _source! : this)._volumes.ToDictionary(volume => volume.Key, volume => volume.Value.Writes.ToList());
-        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or LookAtFolder or Identify or Mark or WriteStamp or ListWriters ? 0.2 : 4));
+        var isQuick = request is Inspect or LookAtFolder or Identify or Mark or WriteStamp or ListWriters;
+        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, isQuick ? 0.2 : 4));
         return IsAlive ? Apply(request, before) : null;
     }
 
@@ -167,7 +168,7 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
             return new(FolderState.Missing, look.Path);
         if (host.MountPoints.FirstOrDefault(point => Docker.MountStorage.IsWithin(point, look.Path)) is { } nested)
             return new(FolderState.Mount, nested);
-        world.AfterFolderCheck?.Invoke();
+        world.AfterFolderCheck?.Invoke(host);
         return new(FolderState.Usable, look.Path, _disks.StateOf(host.EnsureVolume(look.Path)).Id);
     }
 

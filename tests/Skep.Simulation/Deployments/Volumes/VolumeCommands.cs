@@ -51,8 +51,8 @@ internal static class VolumeCommands
                 if (await new VolumeConfirmation(context).RunAsync([volume], cancellation) is [{ Fault: { } fault }])
                     throw new CommandException(fault);
                 break;
-            case ["node", "recover", var node]:
-                await RecoverAsync(context, node, cancellation);
+            case ["node", "recover", var node, ..]:
+                await RecoverAsync(context, node, replaces, cancellation);
                 break;
             default:
                 throw new NotSupportedException(line);
@@ -76,13 +76,13 @@ internal static class VolumeCommands
             throw failed.Error!;
     }
 
-    private static async Task RecoverAsync(VolumeContext context, string node, CancellationToken cancellation)
+    private static async Task RecoverAsync(VolumeContext context, string node, bool replaces, CancellationToken cancellation)
     {
         var recovery = new NodeRecovery(context);
         var all = await recovery.PlanAsync(node, to: null, cancellation);
         Show(context, all.Plans);
         foreach (var plan in all.Plans)
-            await recovery.RunAsync(all, plan, replaces: false, cancellation);
+            await recovery.RunAsync(all, plan, replaces, cancellation);
         if (all.Faults is [var fault, ..])
             throw new CommandException(fault);
     }

@@ -37,7 +37,7 @@ internal sealed class VolumeWorld
     public SimulatedHost? HostWithoutHelpers { get; set; }
 
     /// <summary>Runs when a helper has found a host folder usable.</summary>
-    public Action? AfterFolderCheck { get; set; }
+    public Action<SimulatedHost>? AfterFolderCheck { get; set; }
 
     public async Task EnableBackupsAsync()
     {
