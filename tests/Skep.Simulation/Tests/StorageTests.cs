@@ -14,6 +14,9 @@ public sealed class StorageTests
     [Trait("Category", "slow")]
     public void Fixed_changes_of_storage_hold() => Hold(6, 45);
 
+    [Fact]
+    public void The_tasks_of_an_earlier_stay_on_the_same_storage_do_not_keep_an_undo_from_returning() => Hold(58, 1);
+
     private static void Hold(int first, int seeds)
     {
         foreach (var result in Enumerable.Range(first, seeds).Select(seed => SimulateDeployments.RunOne(seed, new StorageMutant())))

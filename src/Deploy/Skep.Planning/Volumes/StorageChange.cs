@@ -38,9 +38,8 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
     private static List<SwarmTask> ServingTasks(Service? service, Mount mount, ClusterFacts cluster, bool wasReady)
     {
         // Older tasks may be from an earlier time on the same storage.
-        var tasks = cluster.Tasks[service?.ID ?? ""].Where(task => task.HasStarted())
-            .OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
-            .TakeWhile(task => task.Spec.WrittenSources().Contains(mount.Source)).ToList();
+        var tasks = cluster.Tasks[service?.ID ?? ""].OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
+            .TakeWhile(task => task.Spec.WrittenSources().Contains(mount.Source)).Where(task => task.HasStarted()).ToList();
         var hasCrashed = tasks.Exists(task => task.HasFailed());
         bool HasServed(SwarmTask task) => task.Status.State switch
         {
