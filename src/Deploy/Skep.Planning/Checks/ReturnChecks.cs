@@ -15,8 +15,9 @@ internal static class ReturnChecks
         from mount in StorageChange.DataOf(step.Spec)
         let current = CurrentStorage(step, mount, plan, cluster)
         where current is not null && current != mount.Source && !options.AbandonedVolumes.Contains(current)
-        // DetachedVolumes asks for the same decision.
+        // DetachedVolumes asks for the same decision, unless both the service's name and the path differ.
         where !plan.Volumes.Any(volume => volume.Name == current && volume.State == VolumeState.Detached)
+            || !cluster.Services.Any(service => service.Spec.Name == step.Name || StorageChange.Writes(service.Spec, current, mount.Target))
         select new Finding(
             $"services.{step.Wanted.Key}.volumes",
             $"{step.Name} has its current data in {current}, and {mount.Target} would be {mount.Source}, which lacks the later writes. "

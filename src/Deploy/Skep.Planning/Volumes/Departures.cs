@@ -68,6 +68,10 @@ public static class Departures
         if (plan.Release.IsAddon)
             return plan;
         var changes = StorageChange.Of(plan, cluster);
+        // A data file may go to a folder at another path.
+        changes.AddRange(plan.FileMoves.Where(move => !changes.Exists(change => change.From.Source == move.From.Source))
+            .Join(plan.Services, move => move.Service.Name, step => step.Name,
+                (move, step) => new StorageChange(step, move.Former, move.From, move.Folder)).ToList());
         var staying = cluster.Services.Select(service => service.Spec).Where(spec => plan.Release.Inactive.Contains(spec.Name));
         var used = plan.Services.Where(step => !step.IsSkipped).SelectMany(step => StorageChange.DataOf(step.Spec));
         return plan with
