@@ -23,7 +23,7 @@ internal static class FolderChecks
         foreach (var folder in SavedFolder.AllOf(spec).Except(SavedFolder.AllOf(step.Present?.Spec)))
         {
             if (FaultOf(folder.Path, step, plan, cluster) is null)
-                yield return new($"{place}.x-backup", $"skep volume knows {folder.Path} as {folder.Volume}", IsRefusal: false);
+                yield return new($"{place}.x-backup", $"{folder.Path} is backed up as the volume {folder.Volume}", IsRefusal: false);
         }
     }
 
