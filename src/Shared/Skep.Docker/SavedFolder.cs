@@ -29,11 +29,14 @@ public sealed partial record SavedFolder(string Project, string Path)
         _ => $"..{value:x2}",
     }));
 
-    /// <returns>Null for any other volume. The names of Skep's staging and test volumes contain those of folders.</returns>
+    /// <returns>
+    /// Null for any other volume. The names of Skep's staging and test volumes contain those of folders, and a namespace
+    /// chooses its own.
+    /// </returns>
     public static SavedFolder? Parse(string? volume)
     {
         if (volume?.IndexOf($"{Infix}.", StringComparison.Ordinal) is not (> 0 and var end)
-            || volume.StartsWith(VolumeLabels.Stack, StringComparison.Ordinal))
+            || volume.StartsWith(VolumeLabels.Stack, StringComparison.Ordinal) || NamespaceVolumes.Split(volume) is not null)
             return null;
         var bytes = Escape().Replace(volume[(end + Infix.Length)..],
             found => found.Length == 1 ? "/" : $"{(char)Convert.ToByte(found.Value[2..], 16)}");

@@ -32,6 +32,7 @@ public sealed class SavedFolderTests : PlanFixture
     [InlineData("shop_skep-folder.srv...2e..2e.etc")]
     [InlineData("shop_skep-folder.srv..2fpg")]
     [InlineData("shop_skep-folder.srv.")]
+    [InlineData($"ns.team.{Volume}")]
     public void No_other_name_leads_to_a_folder(string volume) => Assert.Null(SavedFolder.Parse(volume));
 
     [Fact]

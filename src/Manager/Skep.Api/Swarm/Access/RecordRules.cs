@@ -49,9 +49,10 @@ internal sealed partial class RecordRules(Tenant tenant)
         {
             (RecordLabels.Release or RecordLabels.Backup) and var kind => config.Label(RecordLabels.Project) == project
                 && suffix.StartsWith($"{kind}-", StringComparison.Ordinal) && name == RecordLabels.NameOf(project, suffix),
+            // The leader would send a helper to the host folder that such a record names.
             RecordLabels.Volume =>
                 VolumeRecord.Parse(config.Labels) is { } record && record.ConfigName == name
-                    && tenant.OwnsVolume(record.Volume),
+                    && tenant.OwnsVolume(record.Volume) && SavedFolder.Parse(record.Volume) is null,
             RecordLabels.Lease when name.EndsWith($".{VolumeLease}", StringComparison.Ordinal) =>
                 (config.Label(RecordLabels.Borrower) == project && IsBorrowed(config))
                 || tenant.OwnsVolume(MountedVolumeOf(config) ?? name[..^(VolumeLease.Length + 1)]),

@@ -63,6 +63,11 @@ public sealed partial class DeployerTests : IAsyncLifetime
         { "configs", Record("shop_data.volume", "volume", """ "io.skep.volume":"shop_data","io.skep.volume.node":"n" """), "" },
         { "configs", Record("shop_data.volume", "volume", """ "io.skep.volume":"bank_data","io.skep.volume.node":"n" """), "does not belong" },
         { "configs", Record("bank_data.volume", "volume", """ "io.skep.volume":"bank_data","io.skep.volume.node":"n" """), "does not belong" },
+        {
+            "configs",
+            Record("shop_skep-folder.srv.volume", "volume", """ "io.skep.volume":"shop_skep-folder.srv","io.skep.volume.node":"n" """),
+            "does not belong"
+        },
     };
 
     [Theory]
