@@ -1,4 +1,3 @@
-using Skep.EndToEnd.Lab;
 using Xunit;
 
 namespace Skep.EndToEnd.Volumes;

@@ -1,4 +1,3 @@
-using Skep.EndToEnd.Lab;
 using Xunit;
 
 namespace Skep.EndToEnd.Volumes;
@@ -91,7 +90,16 @@ public sealed class NeighbourTests
             x-backup: { {{Rarely}}, verify: '0 0 29 2 *', stop: false{{(hasDump ? ", exclude: /data" : "")}} }
           app:
             image: box:1
-            command: [sh, -c, 'for i in 1 2 3 4 5; do wget -T2 -qO/repos/seen db/starts && exec sleep 1d; sleep 1; done; exit 1']
+            command:
+              - sh
+              - -c
+              - |
+                for i in 1 2 3 4 5; do
+                  db=$$(nslookup -type=a db. | awk '/^Address: / { print $$2 }')
+                  wget -qO/repos/seen $$db/starts && exec sleep 1d
+                  sleep 1
+                done
+                exit 1
             restart: always
             stop_signal: SIGKILL
             depends_on: { db: { condition: service_healthy } }

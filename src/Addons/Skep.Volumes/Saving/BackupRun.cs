@@ -1,5 +1,4 @@
 using Skep.Planning.Releases;
-using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes.Generations;

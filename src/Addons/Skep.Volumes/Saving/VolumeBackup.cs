@@ -1,4 +1,3 @@
-using Skep.Planning.Specs;
 using Skep.View;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;

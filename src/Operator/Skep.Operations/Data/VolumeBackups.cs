@@ -1,6 +1,5 @@
 using Skep.Client;
 using Skep.Planning;
-using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
 using Skep.Volumes.ClusterBackups;
@@ -169,7 +168,7 @@ public static class VolumeBackups
         if (project is not null)
         {
             names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : [.. map.VolumesOf(project)];
-            var (mounted, owners) = (map.MountedBy(project), map.Owners);
+            var (mounted, owners) = (map.MountedBy(project).ToList(), map.Owners);
             if (mounted.Count == 0)
             {
                 mounted = await ReleasedVolumesAsync(session, project, map, cancellation);

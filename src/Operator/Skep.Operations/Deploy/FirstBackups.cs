@@ -1,7 +1,6 @@
 using Skep.Client;
 using Skep.Docker;
 using Skep.Planning;
-using Skep.Planning.Specs;
 using Skep.View;
 using Skep.View.Health;
 using Skep.Volumes;

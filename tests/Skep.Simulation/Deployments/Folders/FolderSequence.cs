@@ -2,7 +2,6 @@ using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Leader.Volumes;
 using Skep.Simulation.Deployments.Cluster;
-using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
 

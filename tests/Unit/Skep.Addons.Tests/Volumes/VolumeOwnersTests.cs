@@ -46,6 +46,6 @@ public sealed class VolumeOwnersTests
         var mount = VolumeUse.Plain(volume);
         (mount.ReadOnly, mount.VolumeOptions) = (words.Contains("ro"), words.Contains("external") ? null : new() { Labels = labels });
         return new()
-            { Spec = new() { Name = words[0], Labels = labels, TaskTemplate = new() { ContainerSpec = new() { Mounts = [mount] } } } };
+        { Spec = new() { Name = words[0], Labels = labels, TaskTemplate = new() { ContainerSpec = new() { Mounts = [mount] } } } };
     }
 }
