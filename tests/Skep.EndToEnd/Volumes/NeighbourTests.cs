@@ -54,7 +54,7 @@ public sealed class NeighbourTests
         Assert.Equal(starts, await cluster.ExecAsync("git_db", "cat /data/starts"));
 
         await File.WriteAllTextAsync($"{cluster.Hosts.Folder}/git/compose.yaml", Git(hasDump: false));
-        await cluster.SkepAsync($"deploy --yes -f {cluster.Hosts.Folder}/git/compose.yaml");
+        await cluster.SkepAsync($"deploy --yes --abandon-volume git_dump -f {cluster.Hosts.Folder}/git/compose.yaml");
         await cluster.RefusesAsync("git_dump", $"restore git_db --snapshot {dumped} --yes");
         await cluster.VolumeAsync("backup -p git --yes");
         await cluster.ExecAsync("git_db", "head -c 1000000 /dev/urandom >/data/rows");

@@ -41,7 +41,10 @@ public static class NodeDocker
             relay.Listen(new UnixDomainSocketEndPoint(socket));
             var passing = relay.RunAsync(end.Token);
             var code = await RunAsync(CommandFor($"unix://{socket}", arguments), cancellation);
-            return code != 0 && failure?.InnerException is SshException lost ? throw lost : code;
+            return code != 0 && failure?.InnerException is SshException lost
+                ? throw new CommandException(
+                    $"{lost.Message.TrimEnd('.')}. The command is not repeated. If it had started, it may still be running")
+                : code;
         }
         finally
         {
