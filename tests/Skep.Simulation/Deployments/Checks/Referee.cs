@@ -12,6 +12,7 @@ internal sealed class Referee
     private readonly Violated _violated;
     private readonly List<Command> _commands = [];
     private readonly HashSet<string> _everMounted = [];
+    private readonly LeftVolumes _left = new();
 
     /// <summary>The runs of jobs that a command has begun only to stop them, by service ID and iteration.</summary>
     private readonly Dictionary<(string Service, ulong Iteration), Command> _emptyRuns = [];
@@ -68,7 +69,10 @@ internal sealed class Referee
         _data.Ended(command);
         Releases.AdoptDigests(command, now.Specs);
         if (command is { IsDryRun: false, Outcome: not Outcome.Refused })
+        {
             _everMounted.UnionWith(MountedBy(command));
+            _left.Note(command);
+        }
     }
 
     /// <summary>For a killed command's project that no problem names.</summary>
@@ -94,6 +98,7 @@ internal sealed class Referee
         var rivals = _commands.Where(other => other != command && other.Outcome == Outcome.Running);
         command.Expected = Expectation.Of(command, _cluster, _data,
             _everMounted.Concat(rivals.SelectMany(MountedBy)).ToHashSet());
+        command.Expected.AtRisk.UnionWith(_left.SuccessorsFor(command));
         if (command.File is null)
             command.Expected.Obstacle = "there is no release to restore";
         if (command.IsRollback && HasRemovedStack
