@@ -29,6 +29,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     [InlineData(6441)] // A job's node is lost before it starts.
     [InlineData(7219)] // A tag moves after an interrupted first deployment without the registry.
     [InlineData(2959684)] // A service with a hostname constraint gains a volume on another node.
+    [InlineData(5663875)] // A deployment fails after a service has written to its new volume.
     [InlineData(6441942)] // A rollback has a constraint that excludes the volume's present node.
     public void A_rare_sequence_holds(int seed) => Hold(seed, 1);
 

@@ -24,8 +24,9 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
            from former in FormerMounts(step, plan, cluster)
            let successor = SuccessorOf(former.Mount, former.Spec, step.Spec)
            where successor is not null && successor.Source != former.Mount.Source
-           // A new service that joins another one's storage is no renamed service.
-           where former.Spec.Name == step.Name || !cluster.Services.Any(other => Writes(other.Spec, successor.Source, successor.Target))
+           // A new service is no renamed one if it joins another one's storage, or if another one takes over the former storage.
+           where former.Spec.Name == step.Name || !(cluster.Services.Any(other => Writes(other.Spec, successor.Source, successor.Target))
+               || plan.Services.Any(other => other.Present is null && Writes(other.Spec, former.Mount.Source, former.Mount.Target)))
            select new StorageChange(step, former.Spec, former.Mount, successor) { IsPresent = former.IsPresent },
     ];
 

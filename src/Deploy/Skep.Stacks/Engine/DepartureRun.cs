@@ -41,6 +41,23 @@ internal sealed class DepartureRun(DeployContext context, DeployPlan plan, Deplo
         }
     }
 
+    /// <summary>The services that the undo leaves alone: the kept ones, and any that would be second writers of their data.</summary>
+    /// <param name="before">The cluster as the plan saw it.</param>
+    public HashSet<string> Staying(ClusterFacts before)
+    {
+        IEnumerable<string> Planned(string name) =>
+            plan.Services.FirstOrDefault(step => step.Name == name)?.Spec.TaskTemplate.WrittenSources() ?? [];
+        var staying = Kept.SelectMany(change => new[] { change.Step.Name, change.Former.Name }).ToHashSet();
+        for (var known = 0; known < staying.Count;)
+        {
+            known = staying.Count;
+            var taken = staying.SelectMany(Planned).ToHashSet();
+            staying.UnionWith(before.Services.Select(service => service.Spec)
+                .Where(spec => taken.Overlaps(spec.TaskTemplate.WrittenSources().Except(Planned(spec.Name)))).Select(spec => spec.Name));
+        }
+        return staying;
+    }
+
     /// <param name="cluster">After the undo.</param>
     /// <returns>A sentence for each service that stays on its new storage.</returns>
     public async Task<IEnumerable<string>> EndUndoAsync(ClusterFacts cluster)

@@ -199,8 +199,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private async Task RestoreAsync(bool waits)
     {
         var kept = departures.Kept;
-        var undone = _writer.Written.Except(kept.SelectMany(change => new[] { change.Step.Name, change.Former.Name }))
-            .Except(_files.Kept).ToHashSet();
+        var undone = _writer.Written.Except(departures.Staying(before)).Except(_files.Kept).ToHashSet();
         foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: true }
             && !kept.Exists(change => change.Step.Wanted.Data.Contains(volume.Name))))
         {

@@ -99,6 +99,17 @@ internal sealed class OutcomeChecks(SimulatedCluster cluster, ReleaseLog release
             ? null
             : $"the job {job} has not completed";
 
+    /// <summary>An undo must not take a service, under its old name or its new one, away from a volume that it has written to.</summary>
+    private bool StaysOnNewVolume(string name, Command command, Snapshot now) => (
+        from service in command.Target.Services
+        where service.Volume is { } volume && now.Specs.Find(service.Name)?.Volume == volume
+            && cluster.Hosts.Any(host => host.Volumes.GetValueOrDefault(volume)?.Writes.Count > 0)
+        from former in command.Before.Specs.Services
+        where former.Name == service.Name || (command.Target.Find(former.Name) ?? command.Before.Specs.Find(service.Name)) is null
+        where former.Volume is not null && former.Volume != service.Volume
+        select name == service.Name || name == former.Name || command.Before.Specs.Find(name)?.Volume == service.Volume)
+        .Contains(true);
+
     private void CheckFailure(Command command, Snapshot now)
     {
         // A release stands if only a service that it did not change has no node. The message must say so.
@@ -121,7 +132,7 @@ internal sealed class OutcomeChecks(SimulatedCluster cluster, ReleaseLog release
             if (!command.Differences.Any(line => line.Contains(name, StringComparison.Ordinal)))
                 violated(Invariant.Failure,
                     $"after {command}: {difference}. The message does not name it: {command.Message}");
-            else if (isCalm && (wasRunning || (wasRight && wanted is null)))
+            else if (isCalm && (wasRunning || (wasRight && wanted is null)) && !StaysOnNewVolume(name, command, now))
                 violated(Invariant.Failure, $"nothing kept {command} from undoing its changes, but {difference}");
         }
     }
