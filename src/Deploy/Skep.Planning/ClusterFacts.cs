@@ -86,7 +86,7 @@ public sealed record ClusterFacts
     /// <summary>The services of any project that mount a volume or host folder. Skep's volume helpers do not count.</summary>
     public IEnumerable<Service> UsersOf(string source) => Services.Concat(Others)
         .Where(service => service.Spec.Stack() != VolumeLabels.Stack)
-        .Where(service => service.Spec.TaskTemplate.Sources().Concat(service.Spec.FolderVolumes()).Contains(source));
+        .Where(service => service.Spec.MountedData().Contains(source));
 
     /// <summary>Why a node takes no tasks, in a word or two; null if it does, or will once the plan activates it.</summary>
     public static string? WhyUnavailable(Node? node) => node switch

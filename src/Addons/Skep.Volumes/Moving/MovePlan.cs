@@ -121,12 +121,12 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
                 + $"Run: docker node update --availability active {resting}");
         if (!MayFollow(source, target, nodes))
             throw new CommandException($"{source.Description.Hostname} and {target.Description.Hostname} are in different namespaces, and the services of {volume} run only in their own. See: skep namespace ls");
-        moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
+        moved.ForEach(service => MoveChecks.CheckMounts(service, source, stays: source.ID == target.ID));
         if (source.ID != target.ID)
-            moved.ForEach(service => RefuseMisfit(service, source, target));
+            moved.ForEach(service => MoveChecks.CheckFit(service, source, target));
         if (source.ID != target.ID && !isSaved)
-            RefuseDrivers(group, source);
-        RefuseFolders(group, target, map.Services, isMove: source.ID != target.ID && !isSaved);
+            MoveChecks.CheckDrivers(group, source);
+        MoveChecks.CheckFolders(group, target, map.Services, isMove: source.ID != target.ID && !isSaved);
         bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
         var placed = moved.Where(service => service.Spec.Mode.Replicated is not null)
             .Select(service => Place(service, source, target, NeedsPin(service)));
@@ -225,63 +225,6 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         };
     }
 
-    /// <summary>On the target, the same options could name the very folder that is being copied.</summary>
-    private static void RefuseDrivers(VolumeGroup group, Types.Node source)
-    {
-        if (group.Mounts.Find(mount => MountStorage.HasDriver(mount) || group.StorageOf(mount.Source) != StorageKind.Local)
-            is not { } other)
-            return;
-        throw new CommandException($"{other.Source} is not a plain local volume, so Skep does not move it. "
-            + $"If every node reaches its data, list it under {MountStorage.ComposeKey}. "
-            + $"If only {source.Description.Hostname} does, stop its services, back up the volume, and run: "
-            + $"skep volume restore {other.Source} --to NODE");
-    }
-
-    private static void RefuseFolders(VolumeGroup group, Types.Node target, IReadOnlyList<Types.Service> services, bool isMove)
-    {
-        foreach (var folder in group.Folders)
-        {
-            if (FolderRules.PathFault(folder) is { } fault)
-                throw new CommandException(fault);
-            if (isMove)
-                throw new CommandException($"{folder.Path} is a host folder, which Skep does not move. Stop its services, "
-                    + $"back it up, and run: skep volume restore {folder.Volume} --to {target.Description.Hostname}");
-            if (FolderRules.Conflict(folder, target, services.Select(service => service.Spec)) is { } conflict)
-                throw new NodeRefusalException($"on {target.Description.Hostname}, {conflict}");
-        }
-    }
-
-    private static void Refuse(Types.Service service, Types.Node source, bool stays)
-    {
-        var name = service.Spec.Name;
-        if (VolumeUse.Volumes(service).FirstOrDefault(mount => mount.Source.Contains("{{", StringComparison.Ordinal)) is { } template)
-            throw new CommandException($"{name} has a volume for each task ({template.Source}), which cannot be moved or backed up");
-        if (!stays && WrittenFolder(service) is { } folder)
-            throw new CommandException($"{name} also writes to the folder {folder.Source} of "
-                + $"{source.Description.Hostname}, which is a bind mount and would stay there. "
-                + (source.Status.State == NodeState.Ready ? "First replace it with a volume: skep volume import VOLUME FOLDER"
-                    : "To continue without that folder, first run: "
-                        + $"docker service update -d --mount-rm {ShellWord.Quote(folder.Target)} {name}"));
-    }
-
-    private static void RefuseMisfit(Types.Service service, Types.Node source, Types.Node target)
-    {
-        if (service.Spec.HasSubpath() && target.IgnoresSubpaths() && !source.IgnoresSubpaths())
-            throw new NodeRefusalException($"{target.Description.Hostname} cannot run {service.Spec.Name}: it needs "
-                + $"Docker {Subpaths.FirstEngine} to mount a single file or a subpath of a volume");
-        var constraints = ConstraintsOn(target.ID, service.Spec.TaskTemplate.Placement?.Constraints ?? []);
-        if (constraints.Find(constraint => !Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(target))) is { } unmet)
-            throw new NodeRefusalException(
-                $"{target.Description.Hostname} cannot run {service.Spec.Name}: it "
-                + (Constraint.Of([unmet])[0].Label?.HostLabel is { } label
-                    ? $"lacks {label.Subject}"
-                    : $"does not meet the constraint {unmet}"));
-    }
-
-    private static Types.Mount? WrittenFolder(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Find(mount =>
-        mount is { Type: "bind", ReadOnly: false } && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
-        && MountStorage.Of(mount, service.Spec.Labels) != StorageKind.Shared && SavedFolder.Of(service.Spec, mount) is null);
-
     private static MovedService Place(Types.Service service, Types.Node source, Types.Node target, bool needsPin)
     {
         var before = service.Spec.TaskTemplate.Placement?.Constraints ?? [];
@@ -309,7 +252,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true
                 && service.Spec.Mode.Replicated is not null && needsPin)
                 yield return $"{name} is pinned to {here} from now on, so that it cannot start on another node without its data";
-            if (WrittenFolder(service) is { } written)
+            if (MoveChecks.WrittenFolder(service) is { } written)
                 yield return $"{name} also writes to the folder {written.Source}, "
                     + "which is a bind mount and is not backed up";
             yield break;

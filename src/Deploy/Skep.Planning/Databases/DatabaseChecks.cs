@@ -9,8 +9,7 @@ internal static class DatabaseChecks
 
     public static IEnumerable<Finding> Warnings(DeployPlan plan) =>
         from service in plan.Services.Where(step => step.RestartsTasks).Select(step => step.Present).OfType<Service>().Concat(plan.Removed)
-        where !service.Spec.IsJob() && service.Spec.Replicas() != 0
-        from mount in DatabaseFiles.Of(service.Spec)
+        from mount in DatabaseFiles.InUseBy(service.Spec)
         where plan.FileMoves.All(move => move.From.Source != mount.Source)
         let key = plan.Services.FirstOrDefault(step => step.Name == service.Spec.Name)?.Wanted.Key
         select new Finding(key is null ? "services" : $"services.{key}.volumes", DatabaseFiles.Warning(service.Spec.Name, mount), false);

@@ -47,6 +47,9 @@ public static class DatabaseFiles
     /// <summary>Those whose names say that they are databases.</summary>
     public static IEnumerable<Mount> Of(ServiceSpec spec) => Suspects(spec).Where(IsNamedAsDatabase);
 
+    /// <summary>Those that lose their journals when a command stops the service's tasks.</summary>
+    public static IEnumerable<Mount> InUseBy(ServiceSpec spec) => spec.IsJob() || spec.Replicas() == 0 ? [] : Of(spec);
+
     /// <summary>A host's folder or a subpath may have any name, so both of their names must agree.</summary>
     public static bool IsNamedAsDatabase(Mount mount) => IsDataFile(mount)
         ? HasDatabaseName(mount.Target) || HasDatabaseName(mount.Source)

@@ -162,8 +162,8 @@ public sealed class NodeAssessment
                 && !service.Spec.IsPerNode() && !VolumeLabels.IsSkeps(service.Spec.Labels),
             IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal()
                 && Facts.Nodes.Any(other => other.ID != node.ID && service.Spec.Fits(other)),
-            StopWarning = evidence == DataEvidence.Current && service is not null && !service.Spec.IsJob() && service.Spec.Replicas() != 0
-                && node.TakesTasks() && DatabaseFiles.Of(service.Spec).FirstOrDefault(mount => mount.Source == name) is { } file
+            StopWarning = evidence == DataEvidence.Current && service is not null && node.TakesTasks()
+                && DatabaseFiles.InUseBy(service.Spec).FirstOrDefault(mount => mount.Source == name) is { } file
                     ? DatabaseFiles.Warning(service.Spec.Name, file)
                     : null,
             LastBackup = VolumeOf(kind, name, service) is { } volume && Facts.Backups.TryGetValue(volume, out var time) ? time : null,

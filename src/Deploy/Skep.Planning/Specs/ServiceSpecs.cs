@@ -78,6 +78,9 @@ public static class ServiceSpecs
     /// <summary>The volume names of its saved host folders.</summary>
     public static IEnumerable<string> FolderVolumes(this ServiceSpec spec) => SavedFolder.AllOf(spec).Select(folder => folder.Volume);
 
+    /// <summary>Its <see cref="Sources"/>, and the volume names of its saved host folders.</summary>
+    public static IEnumerable<string> MountedData(this ServiceSpec spec) => spec.TaskTemplate.Sources().Concat(spec.FolderVolumes());
+
     /// <summary>All that can have a record: its local volumes and its saved folders.</summary>
     public static IEnumerable<string> RecordedVolumes(this ServiceSpec spec) =>
         spec.TaskTemplate.LocalVolumes().Concat(spec.FolderVolumes());

@@ -8,7 +8,7 @@ public static class ResumedServices
     /// <returns>The cluster as it is once these services run again; null if only a complete restore can start one of them.</returns>
     public static ClusterFacts? In(ClusterFacts cluster, IReadOnlyList<Service> paused)
     {
-        var volumes = paused.SelectMany(service => service.Spec.TaskTemplate.Sources().Concat(service.Spec.FolderVolumes())).ToHashSet();
+        var volumes = paused.SelectMany(service => service.Spec.MountedData()).ToHashSet();
         if (paused.Any(PauseNote.IsMixed) || volumes.Any(volume => cluster.VolumeRecords.GetValueOrDefault(volume)?.IsRestoring == true))
             return null;
         Service Resumed(Service service)

@@ -34,7 +34,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         if (!_hasResumed)
             return false;
         await leases.ReleaseAsync();
-        var volumes = Paused.SelectMany(service => service.Spec.TaskTemplate.Sources().Concat(service.Spec.FolderVolumes()));
+        var volumes = Paused.SelectMany(service => service.Spec.MountedData());
         await options.Volumes!.ResumeAsync(volumes.ToHashSet(), cancellation);
         return true;
     }

@@ -100,9 +100,9 @@ internal sealed class UntriedVolumes(DeployContext context, DeployPlan plan, Clu
     private static string Describe(FirstTask crash) => $"{crash.Service.Name} failed during its first start on {crash.Volume}";
 
     private bool AreProven(string volume, List<Types.Task> proven) =>
-        before.Services.Where(service => !service.Spec.IsJob() && service.Spec.TaskTemplate.WrittenSources().Contains(volume)).ToList()
+        before.Services.Where(service => !service.Spec.IsJob() && service.Spec.TaskTemplate.Writes(volume)).ToList()
             is [_, ..] writers
-        && writers.TrueForAll(writer => proven.Exists(task => task.ServiceID == writer.ID && task.Spec.WrittenSources().Contains(volume)));
+        && writers.TrueForAll(writer => proven.Exists(task => task.ServiceID == writer.ID && task.Spec.Writes(volume)));
 
     /// <summary>The tasks that have ended on data that a killed command had just provided.</summary>
     private async Task<List<Types.Task>> UnwatchedAsync(List<Types.Task> ended, CancellationToken cancellation)
@@ -113,7 +113,7 @@ internal sealed class UntriedVolumes(DeployContext context, DeployPlan plan, Clu
             var config = await context.Api.ConfigRecords.FindAsync(volume.NewRecord!.ConfigName, cancellation);
             var since = config?.UpdatedAt?.ToDateTimeOffset();
             unwatched.AddRange(ended.Where(task => task.UpdatedAt?.ToDateTimeOffset() - since is { Ticks: > 0 } age && age < UnwatchedTime
-                && task.Spec.WrittenSources().Contains(volume.Name)));
+                && task.Spec.Writes(volume.Name)));
         }
         return unwatched;
     }

@@ -43,7 +43,7 @@ public sealed class ProjectRestart(DeployContext context, string project)
             throw new CommandException($"{project} has no running services. See: skep ps -p {project}");
         foreach (var step in plan.Services)
         {
-            foreach (var mount in DatabaseFiles.Of(step.Spec))
+            foreach (var mount in DatabaseFiles.InUseBy(step.Spec))
                 context.Progress.Report($"warning: {DatabaseFiles.Warning(step.Name, mount)}");
         }
         if (!options.IsDryRun)

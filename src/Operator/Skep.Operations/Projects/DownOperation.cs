@@ -107,9 +107,9 @@ public static class DownOperation
                 + $"skep deploy --resume {followed.Name})";
         foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsFileService()))
             yield return $"remove  {service.Spec.Name}";
-        foreach (var spec in plan.Cluster.Services.Select(service => service.Spec).Where(spec => !spec.IsJob() && spec.Replicas() != 0))
+        foreach (var spec in plan.Cluster.Services.Select(service => service.Spec))
         {
-            foreach (var mount in DatabaseFiles.Of(spec).Where(mount => plan.Volumes.All(volume => volume.Name != mount.Source)))
+            foreach (var mount in DatabaseFiles.InUseBy(spec).Where(mount => plan.Volumes.All(volume => volume.Name != mount.Source)))
                 yield return $"warning: {DatabaseFiles.Warning(spec.Name, mount)}";
         }
         foreach (var (service, required) in plan.Dependents)
