@@ -28,7 +28,7 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl file git jq kmod libicu72 npm \
-            openssl procps python3 xz-utils
+            openssl postgresql procps python3 sqlite3 xz-utils
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Load the kernel modules that engines cannot load from their namespaces
         run: |

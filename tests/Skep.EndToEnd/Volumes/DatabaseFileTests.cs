@@ -11,6 +11,7 @@ namespace Skep.EndToEnd.Volumes;
 public sealed class DatabaseFileTests
 {
     private const int NotInstalled = 3;
+    private const int Killed = 137;
     private const string Service = "lite_app";
     private const string AsFile = "./app.db:/d/app.db";
 
@@ -77,20 +78,54 @@ public sealed class DatabaseFileTests
         await HasEveryRowAsync(cluster, acks);
     }
 
-    [Fact]
-    public async Task A_crash_long_after_a_killed_first_deployment_is_no_failed_first_start()
+    [Theory]
+    [InlineData("frozen")]
+    [InlineData("stopped")]
+    [InlineData("copied")]
+    public async Task A_deployment_that_is_killed_while_it_moves_the_file_loses_no_row(string step)
+    {
+        var release = await Release.BuildAsync("0.4.0");
+        await using var cluster = await VolumeCluster.StartAsync();
+        var (folder, acks) = await PrepareAsync(cluster);
+        var deploy = $"deploy --yes -f {folder}/compose.yaml";
+        await File.WriteAllTextAsync($"{folder}/compose.yaml", Project(AsFile, 1, acks));
+        await cluster.LoadImageAsync(release.Skep);
+        (await cluster.TrySkepAsync(deploy, release.Skep)).OrFail();
+        await HasEveryRowAsync(cluster, acks);
+
+        await File.WriteAllTextAsync($"{folder}/compose.yaml", Project("data:/d", 1, acks));
+        var (host, id) = await cluster.ContainerAsync(Service);
+        var containers = $"docker -H {cluster.Hosts.EngineSocket(host)} ps -q --filter id={id}";
+        var when = step switch
+        {
+            "frozen" => $"! {containers} --filter status=running | grep -q .",
+            "stopped" => $"! {containers} | grep -q .",
+            _ => VolumeCluster.Printed("^copied /d/app.db"),
+        };
+        Assert.Equal(Killed, (await cluster.InterruptAsync(deploy, when, "KILL")).ExitCode);
+        await cluster.SkepAsync(deploy);
+        await HasEveryRowAsync(cluster, acks);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_crash_long_after_a_killed_first_deployment_is_no_failed_first_start(bool isHostFolder)
     {
         await using var cluster = await VolumeCluster.StartAsync();
         var (folder, acks) = await PrepareAsync(cluster);
-        await File.WriteAllTextAsync($"{folder}/compose.yaml", Project("data:/d", 1, acks));
-        var kill = $"{SkepTool.Program} -H {cluster.Socket} deploy --yes -f {folder}/compose.yaml >{folder}/out & "
-            + $"until grep -q '^created {Service}' {folder}/out; do sleep 0.05; done; kill -9 $!";
-        (await Command.Run("bash", ["-c", kill], TimeSpan.FromMinutes(3), environment: cluster.Environment)).OrFail();
+        var data = Directory.CreateDirectory($"{cluster.Hosts.Folder}/data").FullName;
+        (await Command.Run("chown", ["70:70", data], TimeSpan.FromMinutes(1))).OrFail();
+        string Version(int number) => !isHostFolder ? Project("data:/d", number, acks)
+            : Project($"{data}:/d", number, acks).Replace("verify: never", $"verify: never, folders: [{data}]", StringComparison.Ordinal);
+        await File.WriteAllTextAsync($"{folder}/compose.yaml", Version(1));
+        var created = VolumeCluster.Printed($"^created {Service}");
+        Assert.Equal(Killed, (await cluster.InterruptAsync($"deploy --yes -f {folder}/compose.yaml", created, "KILL")).ExitCode);
         await HasEveryRowAsync(cluster, acks);
         await Task.Delay(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
 
         await KillAsync(cluster, Service);
-        await cluster.DeployAsync("lite", Project("data:/d", 2, acks));
+        await cluster.DeployAsync("lite", Version(2));
         await HasEveryRowAsync(cluster, acks);
     }
 

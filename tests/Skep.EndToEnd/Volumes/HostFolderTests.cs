@@ -36,10 +36,8 @@ public sealed class HostFolderTests
     public async Task PostgreSQL_in_a_host_folder_is_backed_up_and_recovered_after_its_node_is_lost()
     {
         await using var cluster = await VolumeCluster.StartAsync();
-        async Task<string> OnAsync(string host, string script) => (await cluster.Hosts.Exec(host, "sh", "-ec", script)).OrFail().Out.Trim();
-        // The lab's hosts share one disk.
-        foreach (var host in (string[])["h1", "h2", "h3", "h4"])
-            await OnAsync(host, $"mkdir -p {cluster.Hosts.Folder}/{host}/srv; mount --bind {cluster.Hosts.Folder}/{host}/srv /srv");
+        Task<string> OnAsync(string host, string script) => RunAsync(cluster, host, script);
+        await SeparateDisksAsync(cluster);
         await OnAsync("h2", "mkdir /srv/media");
         await OnAsync("h4", "install -d -m 700 -o 999 -g 999 /srv/pg");
         await cluster.LoadPostgresAsync("h1", "h4");
@@ -80,5 +78,70 @@ public sealed class HostFolderTests
         await OnAsync("h1", "test -f /srv/pg/PG_VERSION");
         await cluster.DeployAsync("shop", Shop);
         Assert.Equal("150", await cluster.SqlAsync("shop_db", Count));
+    }
+
+    [Fact]
+    public async Task A_host_folder_is_saved_on_schedule_and_rolled_back_alone()
+    {
+        const string Folder = "notes_skep-folder.srv.notes";
+        static string Notes(string schedule, int days) => $$"""
+            services:
+              app:
+                image: box:1
+                command: sleep {{days}}d
+                stop_signal: SIGKILL
+                volumes: ["/srv/notes:/notes"]
+                deploy: {placement: {constraints: [node.hostname==h4]}, update_config: {monitor: 1s} }
+                x-backup: {schedule: "{{schedule}}", verify: never, folders: [/srv/notes]}
+              index:
+                image: box:1
+                command: sleep {{days}}d
+                stop_signal: SIGKILL
+                volumes: ["index:/index"]
+                deploy: {placement: {constraints: [node.hostname==h3]}, update_config: {monitor: 1s} }
+                x-backup: {schedule: "0 0 29 2 *", verify: never}
+            volumes: {index: {} }
+            """;
+        await using var cluster = await VolumeCluster.StartAsync();
+        await SeparateDisksAsync(cluster);
+        await RunAsync(cluster, "h4", "mkdir /srv/notes; echo old >/srv/notes/note");
+        await cluster.EnableBackupsAsync("node:h2");
+        var due = DateTimeOffset.UtcNow.AddSeconds(100);
+        var first = (await cluster.TryDeployAsync("notes", Notes($"{due.Minute} {due.Hour} * * *", days: 1))).OrFail();
+        Assert.Contains(FormattableString.Invariant($"{Folder} has no backup yet. The first one is due at {due:yyyy-MM-dd HH:mm} UTC"),
+            first.Out, StringComparison.Ordinal);
+        await cluster.ExecAsync("notes_index", "echo old >/index/note");
+        await cluster.VolumeAsync("backup notes_index --yes");
+        await Eventually.SeeAsync("the scheduled backup", 240,
+            () => cluster.DockerAsync($"secret inspect skep-backup_{Folder} --format {{{{.Spec.Labels}}}}"),
+            labels => labels.Contains("skep.backup.saved", StringComparison.Ordinal));
+
+        await cluster.DeployAsync("notes", Notes("0 0 29 2 *", days: 2));
+        await cluster.ExecAsync("notes_app", "echo new >/notes/note");
+        await cluster.ExecAsync("notes_index", "echo new >/index/note");
+        var engine = cluster.Hosts.EngineSocket("h4");
+        await VolumeCluster.DockerOnAsync(engine, "run -d --name editor --network none -v /srv/notes:/notes box:1 sleep 1d");
+        await cluster.RefusesAsync("docker stop editor", $"restore {Folder} --yes");
+        await VolumeCluster.DockerOnAsync(engine, "rm -f editor");
+        await cluster.SkepAsync($"rollback notes --with-data --volume {Folder} --yes --image {cluster.Image}");
+        Assert.Equal("old", await cluster.ExecAsync("notes_app", "cat /notes/note"));
+        Assert.Equal("new", await cluster.ExecAsync("notes_index", "cat /index/note"));
+
+        // Another directory at the same path, as when another disk is mounted there.
+        await RunAsync(cluster, "h4", "mv /srv/notes /srv/former; mkdir /srv/notes; echo mine >/srv/notes/photo");
+        await cluster.RefusesAsync("--replace", $"restore {Folder} --yes");
+        Assert.Equal("photo", await RunAsync(cluster, "h4", "ls -A /srv/notes"));
+        await RunAsync(cluster, "h4", "rm -r /srv/notes; mv /srv/former /srv/notes; mkdir /srv/notes/backups");
+        await cluster.RefusesAsync("a restore would replace them", $"backup {Folder} --to /srv/notes/backups --yes");
+    }
+
+    private static async Task<string> RunAsync(VolumeCluster cluster, string host, string script) =>
+        (await cluster.Hosts.Exec(host, "sh", "-ec", script)).OrFail().Out.Trim();
+
+    /// <summary>The lab's hosts share one disk.</summary>
+    private static async Task SeparateDisksAsync(VolumeCluster cluster)
+    {
+        foreach (var host in (string[])["h1", "h2", "h3", "h4"])
+            await RunAsync(cluster, host, $"cd {cluster.Hosts.Folder}/{host}; mkdir -p srv; mount --bind srv /srv");
     }
 }

@@ -132,12 +132,27 @@ public sealed class VolumeCluster : IAsyncDisposable
         [.. JsonNode.Parse(await VolumeAsync($"snapshots {volume} --json"))!.AsArray()
             .Where(row => row!["time"] is not null).Select(row => (string)row!["id"]!)];
 
-    public async Task DeployAsync(string project, string compose, string? socket = null)
+    public async Task DeployAsync(string project, string compose, string? socket = null) =>
+        (await TryDeployAsync(project, compose, socket)).OrFail();
+
+    public async Task<CommandResult> TryDeployAsync(string project, string compose, string? socket = null)
     {
         var file = $"{Directory.CreateDirectory($"{Hosts.Folder}/{project}").FullName}/compose.yaml";
         await File.WriteAllTextAsync(file, compose);
-        (await TrySkepAsync($"deploy --yes -f {file}", socket: socket)).OrFail();
+        return await TrySkepAsync($"deploy --yes -f {file}", socket: socket);
     }
+
+    /// <summary>A condition for <see cref="InterruptAsync"/>.</summary>
+    public static string Printed(string words) => $"grep -q '{words}' $log";
+
+    /// <summary>Runs skep, and sends it a signal once the shell command <paramref name="when"/> succeeds.</summary>
+    public Task<CommandResult> InterruptAsync(string line, string when, string signal, double delay = 0) => Command.Run("bash", ["-ec",
+        FormattableString.Invariant($"""
+            log=$(mktemp -p {Hosts.Folder})
+            env --default-signal {SkepTool.Program} -H {Socket} {line} >$log &
+            until {when}; do kill -0 $!; sleep 0.02; done
+            sleep {delay}; kill -{signal} $!; cat $log; wait $!
+            """)], CommandTimeout, environment: Environment);
 
     /// <summary>Runs a script in the container of a service, once that runs.</summary>
     public async Task<string> ExecAsync(string service, string script)
