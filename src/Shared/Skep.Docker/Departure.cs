@@ -28,9 +28,12 @@ public sealed record Departure(string Target, string Successor, long Generation 
     public static bool AppliesTo(Types.Mount mount) => mount is not null
         && AppliesTo(mount.Type, mount.Source, mount.ReadOnly, mount.VolumeOptions?.DriverConfig?.Options, mount.VolumeOptions?.Labels);
 
+    /// <summary>A volume's name, or the one form that all spellings of a path have.</summary>
+    public static string StorageOf(string source) => source?.StartsWith('/') == true ? SavedFolder.Clean(source) : source ?? "";
+
     /// <summary>The name under which a project records storage that is no local volume. Its deployers own that name.</summary>
     public static string NameOf(string project, string source) =>
-        $"{project}_storage-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(source)))[..HashLength]}";
+        $"{project}_storage-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(StorageOf(source))))[..HashLength]}";
 
     /// <summary>Whether a record can take it, and a message print it. A deployer or a node may have written any text.</summary>
     public bool IsWellFormed() =>

@@ -72,7 +72,7 @@ internal static class DataHints
 
     private static IEnumerable<Finding> UnknownVolumes(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
         options.AbandonedVolumes
-            .Except(plan.FinalSpecs.Concat(cluster.Services.Select(service => service.Spec)).SelectMany(spec => spec.TaskTemplate.Sources()))
+            .Where(name => !plan.FinalSpecs.Concat(cluster.Services.Select(one => one.Spec)).Any(spec => spec.TaskTemplate.Uses(name)))
             .Except(cluster.Releases.Current?.Content?.Services.SelectMany(service => service.Data) ?? [])
             .Except(cluster.Services.SelectMany(service => service.Spec.Mounts()).Where(VolumeLabels.IsUnprotected).Select(UnprotectedHome.NameOf))
             .Except(plan.Volumes.Select(volume => volume.Name).Concat(cluster.VolumeRecords.Keys))

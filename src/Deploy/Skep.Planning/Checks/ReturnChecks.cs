@@ -30,7 +30,8 @@ internal static class ReturnChecks
     {
         var record = Departures.RecordOf(plan.Project, mount, cluster);
         var left = record?.Left?.IsUndoneBy(mount) == true ? record.Left : null;
-        var change = plan.StorageChanges.FirstOrDefault(change => change.IsPresent && change.To == mount);
+        var change = plan.StorageChanges.FirstOrDefault(
+            change => change.IsPresent && change.Step.Name == step.Name && change.To.Target == mount.Target);
         if (change is null)
         {
             // A killed command, plain docker or a skep before 0.5.0 may have returned the service already.

@@ -70,7 +70,7 @@ public static class ServiceSpecs
     /// <summary>The names of the volumes and the paths of the host folders that it mounts.</summary>
     public static IEnumerable<string> Sources(this TaskSpec spec) => DataMounts(spec).Select(mount => mount.Source);
 
-    /// <summary>Whether it mounts a volume, or the path of a saved folder.</summary>
+    /// <summary>Whether it mounts a volume, a path in any spelling, or the path of a saved folder.</summary>
     public static bool Uses(this TaskSpec spec, string volume) => spec.Sources().Any(source => Means(source, volume));
 
     public static bool Writes(this TaskSpec spec, string volume) => spec.WrittenSources().Any(source => Means(source, volume));
@@ -145,7 +145,7 @@ public static class ServiceSpecs
         service?.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
 
     private static bool Means(string source, string volume) =>
-        source == volume || (source.StartsWith('/') && SavedFolder.Clean(source) == SavedFolder.Parse(volume)?.Path);
+        source == volume || Departure.StorageOf(source) == (SavedFolder.Parse(volume)?.Path ?? Departure.StorageOf(volume));
 
     private static IEnumerable<Mount> DataMounts(TaskSpec spec) =>
         (spec?.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume" or "bind", Source.Length: > 0 });

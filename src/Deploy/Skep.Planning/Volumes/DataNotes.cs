@@ -9,6 +9,7 @@ internal static class DataNotes
     [
         .. BackupPolicies.Changes(plan, cluster),
         .. Checks.FolderChecks.Of(plan, cluster),
+        .. Checks.FolderHomes.Of(plan, cluster, options),
         .. plan.Services.SelectMany(step => Constraints(step, cluster, options)),
         .. OtherProjects(plan, cluster, options),
         .. UnfinishedRollback(plan, cluster, options),

@@ -30,7 +30,9 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
            select new StorageChange(step, former.Spec, former.Mount, successor) { IsPresent = former.IsPresent },
     ];
 
-    internal static IEnumerable<Mount> DataOf(ServiceSpec? spec) => (spec?.Mounts() ?? []).Where(Departure.AppliesTo);
+    /// <summary>Their sources are in the form of <see cref="Departure.StorageOf"/>.</summary>
+    internal static IEnumerable<Mount> DataOf(ServiceSpec? spec) => (spec?.Mounts() ?? []).Where(Departure.AppliesTo).Select(mount =>
+        mount.Type == "bind" ? new() { Type = mount.Type, Source = Departure.StorageOf(mount.Source), Target = mount.Target } : mount);
 
     internal static bool Writes(ServiceSpec? spec, string source, string target) =>
         DataOf(spec).Any(mount => mount.Source == source && mount.Target == target);
@@ -40,7 +42,7 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
     {
         // Older tasks may be from an earlier time on the same storage.
         var tasks = cluster.Tasks[service?.ID ?? ""].OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
-            .TakeWhile(task => task.Spec.WrittenSources().Contains(mount.Source)).Where(task => task.HasStarted()).ToList();
+            .TakeWhile(task => task.Spec.Writes(mount.Source)).Where(task => task.HasStarted()).ToList();
         var hasCrashed = tasks.Exists(task => task.HasFailed());
         bool HasServed(SwarmTask task) => task.Status.State switch
         {
@@ -73,7 +75,6 @@ public sealed record StorageChange(ServiceStep Step, ServiceSpec Former, Mount F
     /// <summary>The storage at the same path, or new storage just above or below it, as PostgreSQL 18 needs.</summary>
     private static Mount? SuccessorOf(Mount old, ServiceSpec former, ServiceSpec spec) =>
         DataOf(spec).FirstOrDefault(mount => mount.Target == old.Target)
-        ?? DataOf(spec).FirstOrDefault(mount => !former.TaskTemplate.Sources().Contains(mount.Source)
-            && !spec.TaskTemplate.Sources().Contains(old.Source)
+        ?? DataOf(spec).FirstOrDefault(mount => !former.TaskTemplate.Uses(mount.Source) && !spec.TaskTemplate.Uses(old.Source)
             && (MountStorage.IsWithin(old.Target, mount.Target) || MountStorage.IsWithin(mount.Target, old.Target)));
 }

@@ -159,12 +159,15 @@ internal sealed class VolumePlacement
         // Another project's host folder is probably meant to be shared.
         var sharing = locations.Where(location => location.Source.StartsWith('/')).SelectMany(location => _cluster.UsersOf(location.Source))
             .Except(_cluster.Services).Select(service => service.Spec.PinnedNode()).ToHashSet();
+        var recorded = locations.Where(location => !_abandoned.Contains(location.Source))
+            .Select(location => Checks.FolderHomes.RecordOf(location.Source, _cluster)?.NodeId).ToHashSet();
         var costOn = _affinity.CostsOf(group);
         var chosen = _cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
             .Where(node => group.TrueForAll(service => service.Spec.Fits(node) && HasPlatform(service.Spec, node)))
             .Where(node => group.TrueForAll(service => (service.Home ?? node.ID) == node.ID))
-            .OrderBy(node => HasCopy(node) != wantsCopy)
+            .OrderBy(node => !recorded.Contains(node.ID))
+            .ThenBy(node => HasCopy(node) != wantsCopy)
             .ThenBy(node => node.IgnoresSubpaths() && group.Exists(service => service.Spec.HasSubpath()))
             .ThenBy(node => costOn(node).Violated)
             .ThenBy(SpareManagers.IsSpare)

@@ -37,7 +37,7 @@ internal sealed class DepartureRun(DeployContext context, DeployPlan plan, Deplo
                 continue;
             _served.AddRange(changes);
             Kept.AddRange(changes.Where(change =>
-                before.FindService(change.Former.Name)?.Spec.TaskTemplate.WrittenSources().Contains(change.From.Source) == true));
+                before.FindService(change.Former.Name)?.Spec.TaskTemplate.Writes(change.From.Source) == true));
         }
     }
 

@@ -104,11 +104,10 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
             foreach (var volume in answers.Keys)
                 jobs[volume] = await NodeJob.StartAsync(_api, VolumeLabels.Stack, Name + context.NewId(), SpecOf(root, volume), null);
             List<string> ids = [.. jobs.Values.Select(job => job.Id)];
-            var open = jobs.Keys.ToHashSet();
+            var (open, names) = (jobs.Keys.ToHashSet(), string.Join(", ", jobs.Keys.Except([VolumeLabels.GenerationsVolume])));
             do
             {
-                context.Progress.Waiting(
-                    $"searching the nodes for {string.Join(", ", answers.Keys.Except([VolumeLabels.GenerationsVolume]))}");
+                context.Progress.Waiting(names.Length > 0 ? $"searching the nodes for {names}" : "asking the nodes about their data");
                 var tasks = await wait.NextAsync(() => _api.Tasks.ListAnyAsync(Filter.Service, ids, cancellation), cancellation);
                 foreach (var (volume, job) in jobs)
                 {

@@ -128,6 +128,48 @@ public sealed class SavedFolderTests : PlanFixture
     }
 
     [Theory]
+    [InlineData(Volume)]
+    [InlineData("former_skep-folder.srv.pg")]
+    public void A_recovered_folder_keeps_its_node_when_it_is_no_longer_listed_or_its_project_is_renamed(string recorded)
+    {
+        Records[recorded] = new(recorded, "id", "n2", "w2") { Generation = 2 };
+        Records["first_skep-folder.srv.pg"] = new("first_skep-folder.srv.pg", "id", "n1", "w1") { Generation = 1 };
+        var db = recorded == Volume ? Mounting("db", "/srv/pg/") : Saving("db", "/srv/pg");
+        Assert.Equal("n2", Plan(db).Services[0].Node?.Id);
+
+        var stale = Placed(db, "node.hostname==w1");
+        Assert.Contains("the current data of /srv/pg is on w2", Refusal(Plan(stale)), StringComparison.Ordinal);
+        Abandoned.Add("/srv/pg");
+        Deploy(stale);
+        Abandoned.Clear();
+        Assert.Empty(Plan(WithVariable(stale, "2")).Refusals);
+    }
+
+    [Fact]
+    public void The_same_path_of_another_deployed_project_does_not_decide_the_node()
+    {
+        Run(Foreign(Saving("blog_db", "/srv/pg"), "n2"), "n2");
+        Records["blog_skep-folder.srv.pg"] = new("blog_skep-folder.srv.pg", "id", "n2", "w2");
+        Assert.Empty(Plan(s_db).Refusals);
+    }
+
+    [Theory]
+    [InlineData("/srv/x", "/srv/x/")]
+    [InlineData("/srv/x/", "/srv/x")]
+    [InlineData("/srv//x", "/srv/y/../x")]
+    public void Another_spelling_of_a_path_is_the_same_storage(string first, string second)
+    {
+        static WantedService On(string path) => With(Mounting("db", path), spec => spec.Mounts()[0].Target = "/data");
+        Deploy(On(first));
+        Assert.Empty(Plan(On(second)).StorageChanges);
+
+        var leaving = Plan(On("/srv/y"));
+        Assert.Equal(Departure.NameOf("shop", second), Assert.Single(leaving.Departures).Record.Volume);
+        Apply(leaving);
+        Assert.Contains("has its current data in /srv/y", Refusal(Plan(On(second))), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_rollback_keeps_the_present_choice_of_folders(bool isSavedNow)
