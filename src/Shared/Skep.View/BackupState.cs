@@ -99,7 +99,8 @@ public sealed record BackupState(string Volume, string Repository)
     public IEnumerable<BackupFault> Faults(string? node, DateTimeOffset now)
     {
         RemedyCommand Skep(string verb) => Run.AsAdmin($"skep volume {verb} {Volume}");
-        var move = Run.AsAdmin($"skep volume move {Volume} NODE");
+        RemedyCommand MoveOr(string forFolder) =>
+            Run.AsAdmin(SavedFolder.Parse(Volume) is null ? $"skep volume move {Volume} NODE" : forFolder);
         if (Failure is not null)
         {
             var text = $"the last backup of {Volume} failed: {Failure.Reason}";
@@ -124,12 +125,14 @@ public sealed record BackupState(string Volume, string Repository)
         if (Repository.StartsWith($"node:{node}/", StringComparison.Ordinal))
         {
             yield return new(Cause.BackupOnSameNode,
-                $"the volume {Volume} and its backups are both on {node}, and would be lost together", move);
+                $"the volume {Volume} and its backups are both on {node}, and would be lost together",
+                MoveOr(VolumeLabels.UpCommand));
         }
         if (Disk >= DataProblems.FullDisk)
         {
             yield return new(Cause.DiskFull,
-                string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"), move);
+                string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"),
+                MoveOr("skep volume ls"));
         }
     }
 

@@ -47,7 +47,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     public IReadOnlyList<VolumeRow> Volumes => field ??=
     [
         .. _services.Values.OrderBy(service => service.Name, StringComparer.Ordinal).SelectMany(RowsOf)
-            .OrderBy(volume => !volume.IsScheduled).DistinctBy(volume => volume.Name),
+            .OrderBy(volume => !volume.IsScheduled).ThenBy(ClaimOf).DistinctBy(volume => volume.Name),
     ];
 
     internal IReadOnlyList<Problem> LeftBehind { get; } =
@@ -158,6 +158,14 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             $"{service.Name} is stopped until the restore of {restored} is complete.",
             $"if the restore was interrupted, repeat it with the same options; "
             + $"{Run.AsAdmin($"skep volume restore {restored}")} restores the newest backup");
+
+    /// <summary>A volume is shown with the project whose name it has, or else with one that writes to it.</summary>
+    private (bool, bool) ClaimOf(VolumeRow volume)
+    {
+        var service = _services[volume.ServiceId];
+        var project = service.Labels?.GetValueOrDefault(DockerLabels.Stack);
+        return (!volume.Name.StartsWith($"{project}_", StringComparison.Ordinal), !service.Written.Contains(volume.Name));
+    }
 
     private IEnumerable<Problem> Faults(DataService service) =>
         ((Problem?[])[Restoring(service)]).OfType<Problem>().Concat(RowsOf(service).SelectMany(volume => volume.Faults).Distinct());

@@ -59,6 +59,30 @@ public sealed class DataProblemsTests
             StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("shop_data", false)]
+    [InlineData("data", true)]
+    public void A_failed_backup_is_shown_with_the_owner_and_not_with_a_reader(string volume, bool writes)
+    {
+        DataService Service(string project) =>
+            new(project, $"{project}_db", new Dictionary<string, string> { [DockerLabels.Stack] = project }, [volume], []);
+        var problems = new DataProblems([Service("aaa"), Service("shop") with { Written = writes ? [volume] : [] }],
+            new Dictionary<string, BackupState> { [volume] = Good with { Failure = new(Now, "refused") } }, [], hasScheduler: true, Now);
+        Assert.Equal("shop_db", Assert.Single(Faults(problems)).Subject.Name);
+    }
+
+    [Fact]
+    public void No_advice_moves_a_host_folder()
+    {
+        var backup = Good with { Volume = "shop_skep-folder.srv.pg", Disk = 0.95 };
+        DataService service = new("s", "db", new Dictionary<string, string>(), [backup.Volume], ["node.id==n1"]);
+        var problems = new DataProblems([service],
+            new Dictionary<string, BackupState> { [backup.Volume] = backup with { Repository = "node:w1/data" } },
+            [Node("n1", NodeState.Ready)], hasScheduler: true, Now);
+        Assert.Equal(2, Faults(problems).Count());
+        Assert.All(Faults(problems), fault => Assert.DoesNotContain("volume move", fault.Remedy.Text, StringComparison.Ordinal));
+    }
+
     private static IEnumerable<Problem> Faults(DataProblems data) => data.Volumes.SelectMany(volume => volume.Faults);
 
     private static DataProblems Of(BackupState? backup, NodeState node = NodeState.Ready, bool hasScheduler = true) => new(
