@@ -94,6 +94,8 @@ public sealed class ProjectFolderTests : IAsyncLifetime
 
         _folder.Write("site/many/7", "edited");
         var second = await DeployAsync();
+        foreach (var host in (string[])["h1", "h2"])
+            await Eventually.SeeAsync("the replaced task to end", 60, () => _cluster.Containers(host, "shop_web"), ids => ids is [_]);
         Assert.Equal([second, second], await ExecAsync("web", "cat /tmp/first"));
 
         (await Command.Run(SkepTool.Program, ["-H", _cluster.Peer.Socket(_cluster.Hosts), "rollback", "shop", "--yes"], TimeSpan.FromMinutes(5))).OrFail();

@@ -48,6 +48,29 @@ public sealed class DataPastTests
         Assert.Equal("1", await cluster.ExecAsync("notes_app", "cat /data/schema"));
     }
 
+    [Fact]
+    public async Task A_snapshot_whose_dump_is_no_longer_mounted_fails_its_test_and_returns_with_its_release()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4", "exclude: /data")
+            .Replace("\"data:/data\"", "data:/data, dump:/dump", StringComparison.Ordinal)
+            .Replace("data: {}", "data: {}, dump: {}", StringComparison.Ordinal));
+        await cluster.ExecAsync("notes_app", "echo row | tee /data/table >/dump/table");
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.VolumeAsync("backup --yes");
+        var file = $"{cluster.Hosts.Folder}/notes/compose.yaml";
+        await File.WriteAllTextAsync(file, Projects.Notes("h4"));
+        await cluster.SkepAsync($"deploy --yes -f {file} --abandon-volume notes_dump");
+
+        await cluster.RefusesAsync("Make a new backup", "verify notes_data");
+        var rollback = $"rollback notes --with-data --snapshot {(await cluster.SnapshotsAsync("notes_data"))[0][..8]}";
+        await cluster.RefusesAsync($"skep {rollback}", "restore notes_data --yes");
+        var wrong = await cluster.TrySkepAsync($"{rollback} --to 2 --yes --image {cluster.Image}");
+        Assert.Contains("would start without its data", wrong.Err, StringComparison.Ordinal);
+        await cluster.SkepAsync($"{rollback} --yes --image {cluster.Image}");
+        Assert.Equal("row", await cluster.ExecAsync("notes_app", "cat /dump/table"));
+    }
+
     private static string WithJob(string command, string script, string more = "") =>
         Projects.Notes("h4", command: command).Replace("volumes: { data: {} }", $$"""
               job:

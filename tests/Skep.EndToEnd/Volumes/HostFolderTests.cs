@@ -135,6 +135,41 @@ public sealed class HostFolderTests
         await cluster.RefusesAsync("a restore would replace them", $"backup {Folder} --to /srv/notes/backups --yes");
     }
 
+    [Fact]
+    public async Task A_renamed_project_stays_with_the_current_copy_of_its_folder()
+    {
+        static string Notes(string host) => Projects.Notes(host, "folders: [/srv/notes]")
+            .Replace("data:/data", "/srv/notes:/data", StringComparison.Ordinal);
+        await using var cluster = await VolumeCluster.StartAsync();
+        await SeparateDisksAsync(cluster);
+        await RunAsync(cluster, "h3", "mkdir /srv/notes; echo first >/srv/notes/note");
+        await cluster.DeployAsync("old", Notes("h3"));
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.VolumeAsync("backup --project old --yes");
+        await cluster.VolumeAsync("restore old_skep-folder.srv.notes --to h4 --yes");
+        await cluster.ExecAsync("old_app", "echo second >/data/note");
+
+        const string Refusal = "the current data of /srv/notes is on h4";
+        var unlisted = Notes("h3").Replace("folders: [/srv/notes]", "", StringComparison.Ordinal);
+        Assert.Contains(Refusal, (await cluster.TryDeployAsync("old", unlisted)).Err, StringComparison.Ordinal);
+        await cluster.SkepAsync("down -p old --yes");
+        Assert.Contains(Refusal, (await cluster.TryDeployAsync("new", Notes("h3"))).Err, StringComparison.Ordinal);
+        await cluster.DeployAsync("new", Notes("h4"));
+        await cluster.VolumeAsync("backup --project new --yes");
+
+        await cluster.Hosts.KillEngine("h4");
+        await cluster.WaitForDownAsync("h4");
+        await cluster.SkepAsync($"node recover h4 --to h1 --yes --image {cluster.Image}");
+        Assert.Equal("second", await cluster.ExecAsync("new_app", "cat /data/note"));
+
+        const string Restore = "restore old_skep-folder.srv.notes --to h1 --replace --yes";
+        await cluster.RefusesAsync("run skep down for its new name", Restore);
+        await cluster.SkepAsync("down -p new --yes");
+        await cluster.VolumeAsync(Restore);
+        await cluster.DeployAsync("new", Notes("h4"));
+        Assert.Equal("first", await cluster.ExecAsync("new_app", "cat /data/note"));
+    }
+
     private static async Task<string> RunAsync(VolumeCluster cluster, string host, string script) =>
         (await cluster.Hosts.Exec(host, "sh", "-ec", script)).OrFail().Out.Trim();
 

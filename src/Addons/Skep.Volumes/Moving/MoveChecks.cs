@@ -27,8 +27,11 @@ internal static class MoveChecks
             if (isMove)
                 throw new CommandException($"{folder.Path} is a host folder, which Skep does not move. Stop its services, "
                     + $"back it up, and run: skep volume restore {folder.Volume} --to {target.Description.Hostname}");
-            if (FolderRules.Conflict(folder, target, services.Select(service => service.Spec)) is { } conflict)
-                throw new NodeRefusalException($"on {target.Description.Hostname}, {conflict}");
+            if (FolderRules.Conflict(folder, target, services.Select(service => service.Spec)) is not { } conflict)
+                continue;
+            var ifRenamed = services.Any(service => service.Spec.Stack() == folder.Project) ? ""
+                : $". If {folder.Project} was renamed, run skep down for its new name, restore, and deploy again";
+            throw new NodeRefusalException($"on {target.Description.Hostname}, {conflict}{ifRenamed}");
         }
     }
 

@@ -132,7 +132,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             .Select(service => Place(service, source, target, NeedsPin(service)));
         var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service), isSaved))
             .Concat(GlobalUsers.Check(group, map, source, target, replacesData: isSaved || source.ID != target.ID))
-            .Concat(group.Folders.Select(folder => $"{folder.Volume} is the host folder {folder.Path}"));
+            .Concat(group.Folders.Select(folder => $"{folder.Volume} is the host folder {folder.Path}"))
+            .Concat(group.OnNode.Where(other => source.ID != target.ID && owners.Of(other) != owners.Of(volume))
+                .Select(other => $"{other} {VolumeOwners.Describe(owners.Of(other))}. It moves too, because a service mounts both"));
         var plan = new MovePlan(source, target, group.Mounts, [.. placed], [.. notes])
         {
             Users = moved,

@@ -167,10 +167,13 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         var storage = VolumeUse.StorageOf(map.Services);
         var uses = VolumeUse.Of([.. tied], map.Tasks, map.Nodes, map.Records)
             .Where(use => storage[use.Volume] != StorageKind.Shared).ToList();
-        bool Counts(string volume) => storage.ContainsKey(volume)
-            ? uses.Exists(use => use.Volume == volume)
-            : !volume.StartsWith("skep-", StringComparison.Ordinal);
-        var recorded = map.Records.Values.Where(record => withRecords && Counts(record.Volume))
+        // After a project's rename, its host folder has a record under each name. That of the deployed project counts.
+        bool IsSuperseded(VolumeRecord record) => SavedFolder.Parse(record.Volume) is { } folder
+            && uses.Exists(use => use.Node == record.NodeId && SavedFolder.Parse(use.Volume)?.Path == folder.Path);
+        bool Counts(VolumeRecord record) => storage.ContainsKey(record.Volume)
+            ? uses.Exists(use => use.Volume == record.Volume)
+            : !record.Volume.StartsWith("skep-", StringComparison.Ordinal) && !IsSuperseded(record);
+        var recorded = map.Records.Values.Where(record => withRecords && Counts(record))
             .OrderBy(record => record.Volume, StringComparer.Ordinal).Select(record => new VolumeUse(record.Volume, record.NodeId, []));
         return [.. uses.UnionBy(recorded, use => (use.Volume, use.Node))];
     }

@@ -18,16 +18,17 @@ internal sealed class ContentChecks(string volume, Snapshot snapshot)
     /// <returns>Null unless the services would start without their data.</returns>
     public string? Refusal(MovePlan place, IEnumerable<string> restored)
     {
-        if (!IsMostlyExcluded || place.Users.Count == 0
-            || _contents.SavedWith.Except(restored).Except(place.LockedNames).FirstOrDefault() is not { } dropped)
+        if (DroppedVolume(place, restored) is not { } dropped)
             return null;
         var rollback = snapshot.Tags.Release is { } release && NamespaceVolumes.Split(volume) is null
             ? $", or return to its release: skep rollback {release.Project} --with-data --snapshot {snapshot.ShortId}"
             : "";
-        return $"the snapshot {snapshot.ShortId} excludes the data of {volume}. It was saved with {dropped}, which "
-            + $"{place.ServiceNames} no longer mounts, so the service would start without its data. "
-            + $"Choose another snapshot, or mount {dropped} again{rollback}";
+        return $"{Lack(place, dropped)}. Choose another snapshot, or mount {dropped} again{rollback}";
     }
+
+    /// <returns>Null unless a restore of this snapshot would be refused, so that it must not pass a restore test.</returns>
+    public string? TestFailure(MovePlan place) =>
+        DroppedVolume(place, []) is { } dropped ? $"{Lack(place, dropped)}. Make a new backup: skep volume backup {volume}" : null;
 
     /// <inheritdoc cref="Refusal" path="/param"/>
     public IEnumerable<string> Notes(IEnumerable<string> restored)
@@ -69,4 +70,12 @@ internal sealed class ContentChecks(string volume, Snapshot snapshot)
                 ? "No earlier snapshot is left"
                 : $"For the last one before that migration, from {Snapshot.Format(before.Time)}: --snapshot {before.ShortId}");
     }
+
+    private string? DroppedVolume(MovePlan place, IEnumerable<string> restored) => IsMostlyExcluded && place.Users.Count > 0
+        ? _contents.SavedWith.Except(restored).Except(place.LockedNames).FirstOrDefault()
+        : null;
+
+    private string Lack(MovePlan place, string dropped) =>
+        $"the snapshot {snapshot.ShortId} excludes the data of {volume}. It was saved with {dropped}, which "
+        + $"{place.ServiceNames} no longer mounts, so the service would start without its data";
 }

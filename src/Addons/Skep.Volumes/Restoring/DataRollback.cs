@@ -36,6 +36,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
             + $"Name a release with --to. See: skep releases {project}");
         if (named is null && !WrittenBy(target).SetEquals(WrittenBy(history.Current)))
             restores = await PlanAsync(choice!, target, cancellation);
+        if (restores.FirstOrDefault(restore => restore.Refusal is not null)?.Refusal is { } refusal)
+            throw new CommandException(refusal);
         restores = [.. restores.Select(restore => WithMigrationWarnings(restore, history.OriginOf(target)))];
 
         var replaced = restores.SelectMany(restore => restore.Sources.Keys).ToHashSet();

@@ -49,6 +49,9 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     /// <summary>Reasons to think that the data is not what the user expects.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>Only in the plan of a rollback, whose release may yet bring more volumes: why it must not run as it is.</summary>
+    internal string? Refusal { get; init; }
+
     /// <summary>The moment that the oldest snapshot shows; null if none is restored.</summary>
     public DateTimeOffset? Time => Sources.Values.OfType<RestoreSource.Backup>().Min(source => (DateTimeOffset?)source.Snapshot.Time);
 

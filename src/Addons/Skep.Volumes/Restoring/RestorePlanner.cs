@@ -63,7 +63,10 @@ public sealed class RestorePlanner(VolumeContext context)
             : !used.Contains(volume) && map.NodeOf(volume)?.TakesTasks() != true ? "is on no active node"
             : null;
         if (named.FirstOrDefault(volume => ObstacleOf(volume) is not null) is { } wrong)
-            throw new CommandException($"{wrong} {ObstacleOf(wrong)}, and cannot be restored. See: skep volume ls");
+        {
+            throw new CommandException($"{wrong} {ObstacleOf(wrong)}, and cannot be restored. "
+                + (used.Contains($"{project}_{wrong}") ? $"Use its name in the cluster: {project}_{wrong}" : "See: skep volume ls"));
+        }
 
         var volumes = named.Distinct().ToList();
         foreach (var volume in written.Intersect([.. used, .. saved, .. map.Records.Keys]).Except(named).Order(StringComparer.Ordinal))
@@ -195,12 +198,14 @@ public sealed class RestorePlanner(VolumeContext context)
             {
                 var (sources, notes, warnings) = (new Dictionary<string, RestoreSource>(), new List<string>(), new List<string?>());
                 var isExcluding = BackupPolicy.Of(place.Users).Any(one => one.Policy.Exclude.Count > 0);
+                string? refusal = null;
                 foreach (var target in place.Names.Where(name => chosen.ContainsKey(sourceOf(name))))
                 {
                     var volume = sourceOf(target);
                     var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
                     var checks = new ContentChecks(volume, snapshot);
-                    if (checks.Refusal(place, chosen.Keys) is { } refusal)
+                    refusal ??= checks.Refusal(place, chosen.Keys);
+                    if (refusal is not null && !request.IsRollback)
                         throw new CommandException(refusal);
                     sources[target] = new RestoreSource.Backup(location, snapshot) { History = repository.Snapshots };
                     notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot).Concat(checks.Notes(chosen.Keys)));
@@ -210,7 +215,7 @@ public sealed class RestorePlanner(VolumeContext context)
                 }
                 if (chosen.Values.DistinctBy(snapshot => snapshot.Time).Count() > 1)
                     notes.Add("the backups of these volumes are from different times, so their data may not match");
-                return new(place, sources) { Notes = notes, Warnings = [.. warnings.OfType<string>()] };
+                return new(place, sources) { Notes = notes, Warnings = [.. warnings.OfType<string>()], Refusal = refusal };
             }
         }
         finally

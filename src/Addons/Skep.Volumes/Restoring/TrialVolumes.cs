@@ -29,6 +29,9 @@ internal sealed class TrialVolumes(VolumeContext context, CancellationToken canc
             sources.Add(new(
                 job.Locations.First(location => location.Volume == volume), await browser.MeasureAsync(volume, snapshot, cancellation)));
         }
+        if (sources.Select(source => new ContentChecks(source.Location.Volume, source.Snapshot).TestFailure(job.Plan))
+            .FirstOrDefault(text => text is not null) is { } failure)
+            throw new CommandException(failure);
         var disk = await helper.AskAsync(new Inspect(), cancellation);
         disk.Require(sources.Sum(source => source.Allocated), job.Plan.To, "a restore test");
 
