@@ -1,5 +1,4 @@
 using System.Globalization;
-using Skep.EndToEnd.Lab;
 using Skep.EndToEnd.Volumes;
 using Xunit;
 

@@ -1,5 +1,4 @@
 using Skep.Planning.Specs;
-using Skep.Planning.Volumes;
 
 namespace Skep.Volumes.Moving;
 
