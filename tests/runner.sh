@@ -68,7 +68,7 @@ package() {
 # NAME FOLDER SECONDS [OPTION…]: runs a project's tests. `collect NAME` counts them, so this may run in the background.
 # If $launcher is set, that command starts them.
 run() {
-    local name=$1 program=$2/bin/Release/net10.0/${2##*/} limit=$3 began=$SECONDS code
+    local name=$1 program=$2/bin/Release/net11.0/${2##*/} limit=$3 began=$SECONDS code
     echo "test: $name"
     rm -f "$reports/$name".{xml,exit}
     # With --foreground, Ctrl-C reaches the tests.

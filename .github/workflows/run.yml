@@ -27,7 +27,7 @@ jobs:
       - name: Install the tools that a workstation has
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates curl file git jq kmod libicu72 npm \
+          apt-get install -y --no-install-recommends bzip2 ca-certificates curl file git jq kmod libatomic1 libicu72 \
             openssl postgresql procps python3 sqlite3 xz-utils
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Load the kernel modules that engines cannot load from their namespaces
@@ -43,6 +43,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: .github/global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
       - name: Test
         env:

@@ -46,7 +46,7 @@ def run_skep(nodes: list[Size], pods: Path, *options: str) -> tuple[int, int]:
     with tempfile.NamedTemporaryFile("w") as file:
         csv.writer(file).writerows([("name", "cpu_milli", "memory_mib"), *(("node", *node) for node in nodes)])
         file.flush()
-        program = BENCH / "bin/Release/net10.0/Skep.Bench"
+        program = BENCH / "bin/Release/net11.0/Skep.Bench"
         used, pending = output_of(program, "packing", file.name, pods, *options, timeout=600).split()
     return int(used), int(pending)
 

@@ -81,7 +81,7 @@ internal static class Program
         var attacker = new Attacker(manager, credentials);
         using var end = new CancellationTokenSource(length);
         // Whatever still waits when time is up ends with the process.
-        await Task.WhenAny(attack.RunAsync(attacker, end.Token), Task.Delay(length)).ContinueWith(_ => { }, TaskScheduler.Default);
+        await attack.RunAsync(attacker, end.Token).WaitAsync(length).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Console.WriteLine(attacker.Done);
         return 0;
     }

@@ -20,7 +20,7 @@ public sealed class AttackTests
     public async Task A_manager_stands_attacks_on_its_cluster_port()
     {
         Assert.SkipUnless(File.Exists(SkepdPeer.Program), $"{SkepdPeer.Program} is not there; run ./build first");
-        var program = Path.Combine(Hosts.Repository, "tests/Skep.Attacks/bin/Release/net10.0/Skep.Attacks");
+        var program = Path.Combine(Hosts.Repository, "tests/Skep.Attacks/bin/Release/net11.0/Skep.Attacks");
         var result = await Command.Run(program, ["--seconds", "2", "--skepd", SkepdPeer.Program, .. Names], Limit);
         Assert.SkipWhen(result.ExitCode == TooBusy, result.Err);
         Assert.True(result.ExitCode == 0, result.Out + result.Err);

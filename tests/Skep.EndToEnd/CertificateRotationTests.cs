@@ -202,7 +202,7 @@ public sealed class CertificateRotationTests(Cluster cluster) : ClusterTest(clus
         await Eventually.SeeAsync("every node to have the root", 20, async () =>
         {
             var ids = (await Cluster.Docker("node ls -q")).Lines;
-            return JsonDocument.Parse((await Cluster.Docker($"node inspect {string.Join(' ', ids)}")).Out).RootElement.EnumerateArray()
+            return JsonElement.Parse((await Cluster.Docker($"node inspect {string.Join(' ', ids)}")).Out).EnumerateArray()
                 .Select(node => node.GetProperty("Description").GetProperty("TLSInfo").Clone()).ToArray();
         }, infos => infos.All(tls => tls.GetProperty("TrustRoot").GetString()!.Trim() == root
             && tls.GetProperty("CertIssuerPublicKey").GetString() == key && tls.GetProperty("CertIssuerSubject").GetString() == subject));

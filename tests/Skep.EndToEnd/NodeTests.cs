@@ -15,7 +15,7 @@ public sealed class NodeTests(Cluster cluster) : ClusterTest(cluster)
         Assert.Contains("h1 Ready Active Leader", nodes);
         Assert.Contains("h2 Ready Active", nodes.Select(n => n.TrimEnd()));
         Assert.Contains(Cluster.Hosts.Address("h2"), (await Cluster.Docker("node inspect --pretty h2")).Out, StringComparison.Ordinal);
-        var h2 = JsonDocument.Parse((await Cluster.Docker("node inspect h2")).Out).RootElement[0];
+        var h2 = JsonElement.Parse((await Cluster.Docker("node inspect h2")).Out)[0];
         Assert.Equal("worker", h2.GetProperty("Spec").GetProperty("Role").GetString());
         Assert.Equal(Environment.ProcessorCount * 1_000_000_000L, h2.GetProperty("Description").GetProperty("Resources").GetProperty("NanoCPUs").GetInt64());
         Assert.Equal("h1", (await Cluster.Docker("node inspect self --format '{{.Description.Hostname}}'")).Out.Trim());

@@ -45,7 +45,7 @@ public sealed class ServiceTests(Cluster cluster) : ClusterTest(cluster)
     public async Task Inspect_tells_the_spec_back_and_pretty_prints_it()
     {
         await Cluster.Docker($"{Create} --name web --replicas 3 --env A=1 --label tier=front --container-label c=d --limit-memory 64M --reserve-cpu 0.1 --restart-max-attempts 3 --mount type=tmpfs,dst=/scratch --workdir /tmp --user root --update-delay 1s --update-parallelism 2 box:1 sleep 1d");
-        var json = JsonDocument.Parse((await Cluster.Docker("service inspect web")).Out).RootElement[0];
+        var json = JsonElement.Parse((await Cluster.Docker("service inspect web")).Out)[0];
         var spec = json.GetProperty("Spec");
         var container = spec.GetProperty("TaskTemplate").GetProperty("ContainerSpec");
         Assert.Equal("box:1", container.GetProperty("Image").GetString());

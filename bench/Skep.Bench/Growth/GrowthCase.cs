@@ -18,6 +18,8 @@ internal sealed record GrowthCase(string Kind, Size Size)
 
     public const string PartsOfState = "apply encode parse snapshot-write snapshot-read rebuild memory";
 
+    private const string Program = "bench/Skep.Bench/bin/Release/net11.0/Skep.Bench";
+
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Kind}-{Size.Nodes}-nodes-{Size.Tasks}-tasks");
 
     /// <summary>Seconds after which it is ended: several times what it takes on 2 cores with nothing else to do.</summary>
@@ -28,13 +30,15 @@ internal sealed record GrowthCase(string Kind, Size Size)
     /// <summary>Rounds so that a small size is measured for as long as a large one.</summary>
     private int Rounds => Math.Clamp(200_000 / Size.Tasks, 1, 100);
 
+    private string Options => Text($"--nodes {Size.Nodes} --tasks {Size.Tasks} --rounds {Rounds} --results {CaseRunner.ResultsFile}");
+
     /// <summary>What is run, each a program of the repository and its arguments; RESULTS stands for the file that JSON lines are appended to, where they do not come by standard output.</summary>
     public IReadOnlyList<string> Commands => Kind == Lab
         ? [Text($"artifacts/bin/skep lab c1m --nodes {Size.Nodes} --tasks {Size.Tasks} --idle {IdleSeconds} --time-limit {LabLimit} --html none --json")]
         :
         [
-            Text($"bench/Skep.Bench/bin/Release/net10.0/Skep.Bench state {PartsOfState} --nodes {Size.Nodes} --tasks {Size.Tasks} --rounds {Rounds} --results {CaseRunner.ResultsFile}"),
-            Text($"bench/Skep.Bench/bin/Release/net10.0/Skep.Bench scheduling --nodes {Size.Nodes} --tasks {Size.Tasks} --rounds {Rounds} --results {CaseRunner.ResultsFile}"),
+            Text($"{Program} state {PartsOfState} {Options}"),
+            Text($"{Program} scheduling {Options}"),
         ];
 
     public string FileIn(string folder) => Path.Combine(folder, Name + ".json");

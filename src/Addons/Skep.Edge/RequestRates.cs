@@ -27,7 +27,7 @@ public static partial class RequestRates
                 var known = now.FindAll(counts => before.ContainsKey(counts.Edge));
                 var names = services.Select(service => service.Spec.Name).Where(name => known.Count > 0 && known.TrueForAll(counts => counts.Tells(name)));
                 foreach (var line in RequestNotes.Write(names.Select(name => (name, known.Sum(counts => counts.RateOf(name, before[counts.Edge]))))))
-                    await log.WriteLineAsync(line);
+                    log.WriteLine(line);
                 before = now.DistinctBy(counts => counts.Edge).ToDictionary(counts => counts.Edge);
             }
             catch (Exception e) when (e is CommandException or SocketException)

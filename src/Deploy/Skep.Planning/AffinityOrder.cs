@@ -4,7 +4,7 @@ namespace Skep.Planning;
 internal static class AffinityOrder
 {
     public static bool Concerns(ServiceStep step) =>
-        step.Node?.Labels?.ContainsKey(AffinityRule.SiteLabel) == true || AffinityRule.Of(step.Spec.Labels).Any();
+        step.Node?.Labels?.ContainsKey(AffinityRule.SiteLabel) == true || AffinityRule.Of(step.Spec.Labels).Count > 0;
 
     public static List<ServiceStep> Of(List<ServiceStep> steps, string project, ClusterFacts cluster)
     {

@@ -1,3 +1,5 @@
+using Skep.Work;
+
 namespace Skep.Stacks;
 
 /// <summary>Progress of a wait. In a terminal it is one line that changes; elsewhere a new line comes every few seconds.</summary>
@@ -42,7 +44,7 @@ public sealed class StatusLine(Action<string> write, TimeProvider clock, Func<in
     /// <inheritdoc cref="DuringAsync{T}"/>
     public async Task DuringAsync(Task work, Func<string> status)
     {
-        while (await Task.WhenAny(work, Task.Delay(s_tick, clock)) != work)
+        while (!await work.EndsWithinAsync(s_tick, clock))
             Show(status());
         await work;
     }

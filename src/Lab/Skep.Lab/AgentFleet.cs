@@ -179,7 +179,7 @@ internal sealed class AgentFleet : IDisposable
                 sinceReport += SampleInterval;
                 if (_options.StatusInterval > TimeSpan.Zero && sinceLine >= _options.StatusInterval)
                 {
-                    await Console.Error.WriteLineAsync(_report.Line());
+                    Console.Error.WriteLine(_report.Line());
                     sinceLine = TimeSpan.Zero;
                 }
                 if (sinceReport >= ReportInterval)

@@ -100,7 +100,7 @@ internal static class AgentsCommand
         }
         catch (CommandException e)
         {
-            await Console.Error.WriteLineAsync("skep: " + e.Message);
+            Console.Error.WriteLine("skep: " + e.Message);
             return 1;
         }
     }

@@ -40,13 +40,15 @@ public static class ClusterPlan
         if (seen.ClusterId is null && !spec.OnlyInstalls)
             changes.AddRange(FirstManager(spec, seen));
         changes.AddRange(NetworkPlan.Changes(spec, seen, scope));
-        if (spec.OnlyInstalls)
-            return [.. changes.OrderBy(change => change.Phase)];
-        changes.AddRange(WrapperPlan.Changes(spec, seen, present));
-        changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
-        changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
-        CheckAccessIsKept(spec, seen, changes);
-        WrapperPlan.CheckManagers(spec, seen, changes);
+        if (!spec.OnlyInstalls)
+        {
+            changes.AddRange(WrapperPlan.Changes(spec, seen, present));
+            changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
+            changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
+            CheckAccessIsKept(spec, seen, changes);
+            WrapperPlan.CheckManagers(spec, seen, changes);
+        }
+        CpuRequirement.Check(seen, changes);
         return [.. changes.OrderBy(change => change.Phase)];
     }
 

@@ -29,6 +29,9 @@ public sealed record HostFacts
     /// <summary>The processor, as uname calls it.</summary>
     public string Architecture { get; init; } = "";
 
+    /// <summary>Whether its CPU is older than <see cref="CpuRequirement"/> allows.</summary>
+    public bool HasOldCpu { get; init; }
+
     /// <summary>Whether the distribution has Debian's packages.</summary>
     public bool HasDebianPackages { get; init; }
 
@@ -105,6 +108,7 @@ public sealed record HostFacts
         System = output["system"] ?? "",
         Hostname = output["hostname"] ?? "",
         Architecture = output["architecture"] ?? "",
+        HasOldCpu = output.Has("old-cpu"),
         BootId = output["boot"] ?? "",
         HasDebianPackages = output["packages"] == "deb",
         EngineVersion = output["engine"],

@@ -42,10 +42,10 @@ public static class SwarmId
     private static uint Divide(Span<uint> number, uint by)
     {
         ulong rest = 0;
-        foreach (ref var part in number)
+        for (var i = 0; i < number.Length; i++)
         {
-            rest = (rest << 32) | part;
-            (part, rest) = ((uint)(rest / by), rest % by);
+            rest = (rest << 32) | number[i];
+            (number[i], rest) = ((uint)(rest / by), rest % by);
         }
         return (uint)rest;
     }

@@ -45,7 +45,7 @@ public static class Command
             process.Kill(entireProcessTree: true);
             throw new TimeoutException($"no end within {limit.TotalSeconds:0.#} s: {line}\n{Text(errors)}{Text(output)}");
         }
-        await Task.WhenAny(reading, Task.Delay(TimeSpan.FromSeconds(1)));
+        await reading.WaitAsync(TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return new CommandResult(line, process.ExitCode, Text(output), Text(errors), clock.Elapsed);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Skep.Routes;
+using Skep.Work;
 
 namespace Skep.Edge.Requests;
 
@@ -76,7 +77,7 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
         }
         var age = service.AnsweredAt == 0 ? TimeSpan.MaxValue : time.GetElapsedTime(service.AnsweredAt);
         if (age > Fresh && BeginLook(name, service) is { IsCompleted: false } look && age > Usable)
-            await Task.WhenAny(look, Task.Delay(Usable, time));
+            await look.EndsWithinAsync(Usable, time);
         return service;
     }
 

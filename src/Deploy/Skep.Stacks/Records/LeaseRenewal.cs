@@ -28,7 +28,7 @@ public sealed class LeaseRenewal : IAsyncDisposable
 
     private async Task RenewAsync(DeployContext context, Leases leases)
     {
-        while (await Task.WhenAny(_disposed.Task, Task.Delay(TimeSpan.FromSeconds(1), context.Clock)) != _disposed.Task)
+        while (!await _disposed.Task.EndsWithinAsync(TimeSpan.FromSeconds(1), context.Clock))
         {
             try
             {

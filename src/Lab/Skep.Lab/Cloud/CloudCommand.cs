@@ -126,7 +126,7 @@ internal static class CloudCommand
             for (var made = 0; made < count; made++)
                 await (await hosts.AddAsync()).BootAsync();
             if (count > 0)
-                await Console.Error.WriteLineAsync($"{count} hosts are up: {SimulatedHosts.Pattern(place.Network, count)}");
+                Console.Error.WriteLine($"{count} hosts are up: {SimulatedHosts.Pattern(place.Network, count)}");
             var exports = $"""
                 export PATH='{place.Programs}':"$PATH"
                 export DIGITALOCEAN_API_URL={api.Url}

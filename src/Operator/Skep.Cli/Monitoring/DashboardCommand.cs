@@ -46,11 +46,11 @@ internal static class DashboardCommand
             await StartAsync(server, address, cancellation);
             Console.WriteLine(server.Address);
             if (!options.OnlyLocalNames)
-                await Console.Error.WriteLineAsync(
+                Console.Error.WriteLine(
                     "Warning: the dashboard is served without TLS, so anyone who can read the traffic can use it. "
                     + "Prefer an ssh tunnel to 127.0.0.1.");
             var isOpen = !arguments.GetValue(noBrowser) && TryOpen(server.Address);
-            await Console.Error.WriteLineAsync(isOpen ? "Opening the dashboard in your browser. Press Ctrl-C to stop."
+            Console.Error.WriteLine(isOpen ? "Opening the dashboard in your browser. Press Ctrl-C to stop."
                 : "Open this URL in a browser. Press Ctrl-C to stop.");
             await EndAsync(cancellation);
         });

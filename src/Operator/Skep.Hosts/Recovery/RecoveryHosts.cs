@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Skep.Planning.Recovery;
 using Skep.Stacks;
+using Skep.Work;
 
 namespace Skep.Hosts.Recovery;
 
@@ -123,7 +124,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeP
     {
         do
             report($"{First.Target}: {activity} …");
-        while (await Task.WhenAny(work, Task.Delay(ProgressInterval, clock)) != work);
+        while (!await work.EndsWithinAsync(ProgressInterval, clock));
         try
         {
             await work;

@@ -7,6 +7,7 @@ inspect_facts() {
     echo "system=$(. /etc/os-release 2>/dev/null; echo "${PRETTY_NAME:-$(uname -s)}")"
     echo "hostname=$(uname -n)"
     echo "architecture=$(uname -m)"
+    ! grep -s ^flags /proc/cpuinfo | grep -qv 'sse4_2.* popcnt' || echo old-cpu=true
     echo "boot=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
     has apt-get && echo "packages=deb"
     dockerd=$(engine_pid)

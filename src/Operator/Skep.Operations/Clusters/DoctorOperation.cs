@@ -69,7 +69,7 @@ public static class DoctorOperation
             {
                 result = $"{finding.Where}: could not be repaired: {e.Message}";
             }
-            await context.Errors.WriteLineAsync(result);
+            context.Errors.WriteLine(result);
             results.Add(result);
         }
         return results;

@@ -25,7 +25,7 @@ public static class NodeDocker
                 "docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
             if (exit == LostConnection && await IsLostAsync(container, cancellation))
             {
-                await Console.Error.WriteLineAsync(
+                Console.Error.WriteLine(
                     $"skep: the connection to {manager.Address} was lost. The command is not repeated, and may still be running");
             }
             return exit;

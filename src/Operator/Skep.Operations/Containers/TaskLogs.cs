@@ -142,7 +142,7 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
             var details = await api.Services.GetAsync(service.ServiceId, cancellation);
             if (details.Spec.TaskTemplate.ContainerSpec?.TTY == true)
             {
-                await context.Errors.WriteLineAsync(
+                context.Errors.WriteLine(
                     $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "
                     + $"{service.ServiceName}");
                 return;

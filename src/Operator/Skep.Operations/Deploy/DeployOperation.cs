@@ -72,7 +72,7 @@ public static class DeployOperation
             Commit = request.Commit?.Id ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
             Volumes = await Data.VolumeSession.AccessAsync(context, api, request.Options, cancellation),
             ReplacedNetworks = takeover.Plan.ReplacedNetworks,
-            IsTakeover = !takeover.Plan.IsDeployed && takeover.Plan.Nodes.Any(),
+            IsTakeover = !takeover.Plan.IsDeployed && takeover.Plan.Nodes.Count > 0,
             // Compose may have the ports that the reverse proxy needs.
             Preparations = [images, translator, takeover, proxy],
             Approve = (plan, _) => Task.FromResult(context.Proceed(isDryRun: false, asks: !plan.IsEmpty || images.AreMissing)),

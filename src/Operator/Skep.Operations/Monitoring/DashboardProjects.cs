@@ -45,7 +45,7 @@ public sealed class DashboardProjects(OperationContext context, DockerApi api) :
         catch (CommandException e) when (cancellation.IsCancellationRequested)
         {
             // The page has lost its connection.
-            await context.Errors.WriteLineAsync(
+            context.Errors.WriteLine(
                 $"The rollback of {request.Project} to release {request.Release} did not finish, so Skep tried to undo it "
                 + $"({e.Message}). To retry: skep rollback {request.Project} --to {request.Release}");
             throw;

@@ -42,7 +42,7 @@ public sealed class InfluxExport(OperationContext context, DockerApi api, IReadO
             catch (CommandException e)
             {
                 if (e.Message != told)
-                    await context.Errors.WriteLineAsync("skep: " + (told = e.Message).ReplaceLineEndings(" ") + "; retrying");
+                    context.Errors.WriteLine("skep: " + (told = e.Message).ReplaceLineEndings(" ") + "; retrying");
             }
         }
         while (await timer.WaitForNextTickAsync(cancellation));

@@ -102,7 +102,7 @@ public sealed class JournalProblems(OperationContext context, DockerApi api)
                 return await Journals.FindAsync(
                     services, async (service, paths) => await Journals.InContainersAsync(engine, service.ID, paths, limit.Token));
             }
-            await context.Errors.WriteLineAsync($"Looking for the journals of data files on {node.Description.Hostname}");
+            context.Errors.WriteLine($"Looking for the journals of data files on {node.Description.Hostname}");
             var session = new VolumeSession(context, api, new() { StartsRegistry = false });
             var quiet = session.Context with { Deploy = session.Context.Deploy with { Progress = new LineProgress(_ => { }) } };
             return await Journals.FindAsync(quiet, node, services, limit.Token);

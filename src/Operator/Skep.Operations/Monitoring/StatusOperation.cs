@@ -53,7 +53,7 @@ public static class StatusOperation
             return result;
         var explaining = ExplainAsync(context, hosts, result, closed, cancellation);
         if (await Task.WhenAny(explaining, Task.Delay(s_progressAfter, context.Clock, cancellation)) != explaining)
-            await context.Errors.WriteLineAsync("Looking for the cause on the hosts, over SSH");
+            context.Errors.WriteLine("Looking for the cause on the hosts, over SSH");
         return await explaining;
     }
 
@@ -133,7 +133,7 @@ public static class StatusOperation
         {
             if (await inspection.FindLeaderAsync(cancellation) is { } manager)
             {
-                await context.Errors.WriteLineAsync($"note: your manager cannot report the cluster's state. Asking {manager}");
+                context.Errors.WriteLine($"note: your manager cannot report the cluster's state. Asking {manager}");
                 using var other = hosts.Ssh.Connect(manager, hosts.Spec.ManagerSocket);
                 result = await ReadAsync(other, cancellation);
             }

@@ -148,7 +148,7 @@ public sealed class Fleet(string file, string cluster, IMachineDriver driver) : 
             }
             catch (CommandException e)
             {
-                await Context.Errors.WriteLineAsync($"{host}: {e.Message}. On that host, run: docker swarm leave --force");
+                Context.Errors.WriteLine($"{host}: {e.Message}. On that host, run: docker swarm leave --force");
             }
         }
     }

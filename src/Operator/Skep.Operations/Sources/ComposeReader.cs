@@ -88,7 +88,7 @@ internal static class ComposeReader
         }
         var (output, warnings) = await ConfigAsync(options, sources, ["--format", "json"], cancellation);
         foreach (var warning in warnings)
-            await errors.WriteLineAsync($"docker compose: {warning}");
+            errors.WriteLine($"docker compose: {warning}");
         return (string?)JsonNode.Parse(output)?["name"];
     }
 

@@ -12,7 +12,7 @@ public static class GoJson
 {
     public static readonly JsonSerializerOptions Options = MakeOptions();
 
-    public static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> TypeOf<T>() => Options.GetTypeInfo<T>();
 
     private static JsonSerializerOptions MakeOptions()
     {

@@ -25,7 +25,8 @@ public sealed class RoutingTests
 
     private sealed record Spec(string Name, int Replicas);
 
-    private static readonly JsonTypeInfo<Spec> SpecJson = (JsonTypeInfo<Spec>)new JsonSerializerOptions(JsonSerializerOptions.Default) { PropertyNameCaseInsensitive = true }.GetTypeInfo(typeof(Spec));
+    private static readonly JsonTypeInfo<Spec> SpecJson =
+        new JsonSerializerOptions(JsonSerializerOptions.Default) { PropertyNameCaseInsensitive = true }.GetTypeInfo<Spec>();
 
     private static ApiRoutes Routes() => new ApiRoutes()
         .Map("GET", "/services/{id}", c => c.WriteJsonAsync(new JsonObject { ["Id"] = c["id"], ["Version"] = c.Version.ToString() }))

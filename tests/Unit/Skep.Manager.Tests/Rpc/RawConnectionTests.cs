@@ -1,5 +1,6 @@
 using System.Text;
 using Skep.Rpc.Http2;
+using Skep.Work;
 using Xunit;
 
 namespace Skep.UnitTests.Rpc;
@@ -164,7 +165,7 @@ public sealed class RawConnectionTests : RawCallerTest
         while (sent < 100 << 20)
         {
             var write = Stream.WriteAsync(flood).AsTask();
-            if (await Task.WhenAny(write, Task.Delay(1_000)) != write)
+            if (!await write.EndsWithinAsync(TimeSpan.FromSeconds(1), TimeProvider.System))
                 break;
             sent += flood.Length;
         }

@@ -26,6 +26,20 @@ public sealed partial class ClusterPlanTests
     }
 
     [Fact]
+    public void Nothing_is_planned_if_a_host_cannot_run_what_it_would_get()
+    {
+        var spec = Spec("m1", "m2", "m3", "w1");
+        var old = Bare with { HasOldCpu = HostFacts.Parse(new("old-cpu=true")).HasOldCpu };
+        var refusal = Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, Seen(spec, host => host.Host == "m2" ? old : Bare)));
+        Assert.Contains("m2 lacks", refusal.Message, StringComparison.Ordinal);
+
+        var running = Cluster(spec);
+        running = running with { Hosts = running.Hosts.ToDictionary(host => host.Key, host => host.Value with { HasOldCpu = true }) };
+        Assert.Empty(ClusterPlan.Changes(spec, running));
+        Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec with { SkepVersion = "99.0.0" }, running));
+    }
+
+    [Fact]
     public void Log_rotation_restarts_only_an_engine_that_nobody_uses()
     {
         var spec = Spec("m1", "m2", "m3", "w1");

@@ -75,6 +75,20 @@ public sealed class InstallSkepdTests : IDisposable
         Assert.EndsWith(NoSpace, reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("fpu sse sse2 pni cx16 hypervisor lahf_lm", false)]
+    [InlineData("fpu sse sse2 pni cx16 popcnt hypervisor sse4a", false)]
+    [InlineData("fpu sse sse2 pni ssse3 cx16 sse4_1 sse4_2 popcnt hypervisor lahf_lm", true)]
+    public async Task A_CPU_that_cannot_run_the_programs_gets_none(string flags, bool isEnough)
+    {
+        var (code, reason) = await InstallAsync(() => _host.Stub("grep", $"""
+            case $* in */proc/cpuinfo) echo "flags : {flags}" ;; *) PATH=/usr/bin:/bin; exec grep "$@" ;; esac
+            """));
+        Assert.Equal(isEnough, code == 0);
+        Assert.Equal(isEnough, _host.Log.Contains("skepd.deb", StringComparison.Ordinal));
+        Assert.Equal(!isEnough, reason.Contains("x86-64-v2", StringComparison.Ordinal));
+    }
+
     /// <summary>With SELinux, systemd may not run a script in /usr/lib itself. Through a shell it may.</summary>
     [Fact]
     public void Units_start_only_programs_in_bin_folders()

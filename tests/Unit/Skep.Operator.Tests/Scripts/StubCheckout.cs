@@ -76,7 +76,7 @@ internal sealed class StubCheckout : IDisposable
     {
         var name = Path.GetFileName(folder);
         Write($"{folder}/{name}.csproj", "");
-        Stub($"{folder}/bin/Release/net10.0/{name}", commands);
+        Stub($"{folder}/bin/Release/net11.0/{name}", commands);
     }
 
     /// <summary>Writes a report in xunit's format, with one passed test and these skipped methods of Some.Tests.</summary>
