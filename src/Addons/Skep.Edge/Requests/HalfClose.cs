@@ -23,7 +23,7 @@ internal sealed class HalfClose : IHttpUpgradeFeature, IDisposable
         http.Features.Set<IHttpUpgradeFeature>(this);
     }
 
-    public HttpMessageInvoker Invoker { get; }
+    public TaskInvoker Invoker { get; }
 
     public bool IsUpgradableRequest => true;
 

@@ -18,7 +18,7 @@ internal sealed class TaskForwarder(
     private static readonly TimeSpan s_maxWait = FailingRoute.ConnectionWait;
     private static readonly TimeSpan s_recount = TimeSpan.FromSeconds(1);
 
-    private readonly HttpMessageInvoker _invoker = new(connections.NewHandler());
+    private readonly TaskInvoker _invoker = new(connections.NewHandler());
     private int _waiting;
 
     public async Task SendAsync(HttpContext http, Route route, RequestTarget target)

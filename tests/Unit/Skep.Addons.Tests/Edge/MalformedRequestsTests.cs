@@ -20,7 +20,7 @@ public sealed partial class MalformedRequestsTests(RunningEdge edge) : IClassFix
     [InlineData("two in a row", $"GET /a HTTP/1.1\r\n{Host}\r\nGET /b HTTP/1.1\r\n{Host}\r\n", "200 200", "GET /a, GET /b")]
     [InlineData("a body in pieces", $"POST / HTTP/1.1\r\n{Host}Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n", "200", "POST / 3")]
     [InlineData("two lengths", $"POST / HTTP/1.1\r\n{Host}Content-Length: 5\r\nContent-Length: 0\r\n\r\nabcde{Hidden}", "400", "")]
-    [InlineData("a length with a sign", $"POST / HTTP/1.1\r\n{Host}Content-Length: +5\r\n\r\nabcde{Hidden}", "200 200", "POST / 5, GET /hidden")]
+    [InlineData("a length with a sign", $"POST / HTTP/1.1\r\n{Host}Content-Length: +5\r\n\r\nabcde{Hidden}", "400", "")]
     [InlineData("a length below zero", $"POST / HTTP/1.1\r\n{Host}Content-Length: -1\r\n\r\n{Hidden}", "400", "")]
     [InlineData("length and pieces", $"POST / HTTP/1.1\r\n{Host}Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n{Hidden}", "200", "POST /")]
     [InlineData("an unknown encoding", $"POST / HTTP/1.1\r\n{Host}Content-Length: 4\r\nTransfer-Encoding: xchunked\r\n\r\n0\r\n\r\n{Hidden}", "400", "")]

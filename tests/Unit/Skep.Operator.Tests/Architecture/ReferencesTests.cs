@@ -34,9 +34,13 @@ public sealed class ReferencesTests
         ["Skep.Manager"] = ["Skep.Dispatch", "Skep.Errands", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire", "Skep.Work"],
         ["Skep.Client"] = ["Skep.Docker", "Skep.Routes", "Skep.View", "Skep.Work"],
         ["Skep.Dashboard"] = ["Skep.Client", "Skep.Docker", "Skep.History", "Skep.View", "Skep.Web"],
-        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Planning", "Skep.Routes", "Skep.Stacks", "Skep.View"],
+        ["Skep.Hosts"] =
+            ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Planning", "Skep.Routes", "Skep.Stacks", "Skep.View", "Skep.Work"],
         ["Skep.Machines"] = ["Skep.Client"],
-        ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
+        ["Skep.Edge"] =
+        [
+            "Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire", "Skep.Work",
+        ],
         ["Skep.Stacks"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Routes", "Skep.View", "Skep.Work"],
         ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
