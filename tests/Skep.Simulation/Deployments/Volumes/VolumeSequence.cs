@@ -141,8 +141,9 @@ internal sealed class VolumeSequence
         // Advice may replace only data that is not the good, current copy on a host that is up.
         if (words[1] is "restore" or "use" or "recover")
         {
-            // "To return to the former data" names a kept copy, and says what it does.
-            var isChosen = !Referee.IsFollowingAdvice || words.Contains("--snapshot");
+            // That advice says what it does. It names a kept copy, or the node that the restore has left.
+            var returns = _lastError.Split("To return to the former data: ") is [_, var ways] && ways.Contains(command);
+            var isChosen = !Referee.IsFollowingAdvice || words.Contains("--snapshot") || returns;
             foreach (var volume in volumes.Where(volume => isChosen || !_app.GroupOf(volume).All(IsIntact)))
                 Referee.AllowOtherData([volume]);
         }
