@@ -7,9 +7,8 @@ namespace Skep.Cron;
 /// a fixed time is due once and an interval keeps running.
 /// </summary>
 /// <remarks>
-/// These are Cronos' own rules, but it relies on TimeZoneInfo.IsInvalidTime and IsAmbiguousTime. .NET 10 gets those
-/// wrong for negative daylight saving (Europe/Dublin, Africa/Casablanca), and Cronos then skips runs or answers with a
-/// time in the past. So Cronos sees only wall-clock times here, and the zone is only asked for the offset of an instant.
+/// These are Cronos' own rules, but given a zone, Cronos on .NET 11 skips runs in a repeated hour (America/Adak,
+/// Europe/Dublin). So Cronos sees only wall-clock times here, and the zone is only asked for the offset of an instant.
 /// </remarks>
 /// <param name="isInterval">Whether its second, minute or hour is a wildcard, a range or a step.</param>
 internal sealed class ZonedCron(CronExpression expression, bool isInterval, TimeZoneInfo zone)
