@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -69,8 +70,9 @@ public sealed partial class ManagerRelays : IAsyncDisposable
 
     private static bool IsWrite(string line) => line.Split(' ')[0] is "POST" or "PUT" or "DELETE";
 
+    /// <summary>Shutting down a TLS connection that has broken throws a <see cref="CryptographicException"/>.</summary>
     private static bool IsClosed(Exception e) => e is IOException or SocketException or OperationCanceledException
-        or ObjectDisposedException or AuthenticationException;
+        or ObjectDisposedException or AuthenticationException or CryptographicException;
 
     [GeneratedRegex(@"^(GET|HEAD|POST|PUT|DELETE) (?:/v1\.[0-9]+)?(/\S*) HTTP/1\.1\r\n")]
     private static partial Regex RequestLine();
