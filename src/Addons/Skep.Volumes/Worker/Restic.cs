@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
 using Skep.Volumes.Storage;
@@ -25,7 +24,8 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<Process, bool> _running = [];
+    /// <summary>Locked while its processes are killed, so that none is disposed meanwhile.</summary>
+    private readonly HashSet<Process> _running = [];
 
     /// <summary>Its files are written once, because calls can overlap.</summary>
     private readonly Lazy<Dictionary<string, string>> _environment = new(() => PrepareEnvironment(settings, folders));
@@ -51,27 +51,24 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 
     public void Abort()
     {
-        foreach (var process in _running.Keys)
-            Kill(process);
+        lock (_running)
+        {
+            foreach (var process in _running)
+                Kill(process);
+        }
     }
 
     private static void Kill(Process process)
     {
-        try
-        {
-            process.Kill(entireProcessTree: true);
-            process.WaitForExit();
-        }
-        catch (InvalidOperationException)
-        {
-            // It has just ended.
-        }
+        process.Kill(entireProcessTree: true);
+        process.WaitForExit();
     }
 
     private ResticResult TryOnce(ResticCall call)
     {
         using var process = Start(call);
-        _running[process] = true;
+        lock (_running)
+            _running.Add(process);
         var (errors, began) = (new ResticErrors(), Stopwatch.GetTimestamp());
         Task[] readers = [InBackground(() => call.Output(process.StandardOutput)), InBackground(() => errors.Read(process.StandardError))];
         var isTimedOut = false;
@@ -81,7 +78,8 @@ internal sealed class Restic(string settings, WorkerFolders folders)
             if (isTimedOut || readers[0].IsFaulted)
                 Kill(process);
         }
-        _running.TryRemove(process, out _);
+        lock (_running)
+            _running.Remove(process);
         Task.WhenAll(readers).GetAwaiter().GetResult();
         return new(process.ExitCode, isTimedOut ? errors.TimeoutReason : errors.Reason ?? $"exit code {process.ExitCode}")
         {

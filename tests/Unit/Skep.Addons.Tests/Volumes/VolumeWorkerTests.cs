@@ -184,6 +184,17 @@ public sealed class VolumeWorkerTests : IDisposable
     }
 
     [Fact]
+    public async Task Aborting_a_call_that_is_just_ending_does_not_fail()
+    {
+        var restic = new Restic("", Folders("true"));
+        var calls = Task.Run(() => Enumerable.Range(0, 100).Select(_ => restic.Try(new("version"))).ToList());
+        while (await Task.WhenAny(calls, Task.Delay(1, TestContext.Current.CancellationToken)) != calls)
+            restic.Abort();
+        const int Killed = 128 + 9;
+        Assert.All(await calls, result => Assert.True(result.ExitCode is 0 or Killed, result.Reason));
+    }
+
+    [Fact]
     public void A_backup_that_lacks_a_file_fails_and_is_tagged()
     {
         File.WriteAllText($"{Data}/private", "");
