@@ -13,9 +13,8 @@ public sealed partial class FailoverTests
     public async Task The_leader_rolls_back_for_a_deployer_whose_laptop_sleeps()
     {
         await UndisturbedAsync("deploy --yes");
-        await File.WriteAllTextAsync($"{cluster.Machines.Home}/shop/half.yaml", "services: { web: { environment: [HALF=applied] } }");
         await using var relays = HoldingTheFirstUpdate(Deployer, out var held);
-        using var laptop = new BackgroundProgram("env", cluster.Skep(Deployer, relays, "m1", "deploy --yes -f compose.yaml -f half.yaml"));
+        using var laptop = new BackgroundProgram("env", cluster.Skep(Deployer, relays, "m1", await DeploymentWithVariableAsync()));
         await held.WaitAsync(Limit);
         await laptop.SignalAsync("STOP");
 
@@ -37,8 +36,7 @@ public sealed partial class FailoverTests
         await UndisturbedAsync("deploy --yes");
         await cluster.OwnerAsync("skep access grant former --project shop --pem former");
         await using var relays = HoldingTheFirstUpdate("former", out var held);
-        await File.WriteAllTextAsync($"{cluster.Machines.Home}/shop/half.yaml", "services: { web: { environment: [HALF=applied] } }");
-        await KillAsync(cluster.Skep("former", relays, "m1", "deploy --yes -f compose.yaml -f half.yaml"), held);
+        await KillAsync(cluster.Skep("former", relays, "m1", await DeploymentWithVariableAsync()), held);
         await cluster.OwnerAsync("skep access revoke former");
 
         await InHistoryAsync("project shop was not rolled back");
@@ -86,6 +84,13 @@ public sealed partial class FailoverTests
         using var program = new BackgroundProgram("env", command);
         await held.WaitAsync(Limit);
         await program.SignalAsync("KILL");
+    }
+
+    /// <summary>The override file is outside the build context, because a new image on a volume is not rolled back.</summary>
+    private async Task<string> DeploymentWithVariableAsync()
+    {
+        await File.WriteAllTextAsync($"{cluster.Machines.Home}/half.yaml", "services: { web: { environment: [HALF=applied] } }");
+        return "deploy --yes -f compose.yaml -f ../half.yaml";
     }
 
     /// <summary>The first update of a service takes effect, and the command gets no answer to it.</summary>
