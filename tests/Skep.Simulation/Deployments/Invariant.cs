@@ -33,6 +33,7 @@ internal static class Invariant
     public const string OwnFolders = "Skep reads and replaces only the host folders that are a project's own, and an admin has listed";
 
     public const string OwnData = "a command stops, saves and replaces only the volumes that its project owns, or that it names";
+    public const string OwnStatus = "the status of a project shows the backups of the volumes that it owns";
     public const string TrueSnapshot = "a restore that yields less or other data than it seems to says so, or is refused";
 
     public const string Repeatable = "a command on hosts that is repeated without faults finishes";

@@ -79,8 +79,7 @@ internal sealed class FileSequence
             case 0 or 1 or 2:
                 await TryAsync("deploy", killedAfter: _random.Next(1, 14), isCtrlC: _random.Next(3) == 0);
                 break;
-            // Explaining a failure on stock managers takes a thread of its own.
-            case 3 when _file.Key == "app" && !IsStock:
+            case 3 when _file.Key == "app":
                 _file = _file with { Image = Pick(Registry.CrashesLater, Registry.Missing) };
                 await TryAsync("deploy");
                 _file = _file with { Image = Registry.Server };

@@ -20,22 +20,34 @@ internal sealed record FolderFile(bool HasVolume, bool HasWorker)
 
     public int Version { get; init; } = 1;
 
+    /// <summary>The project's name, which is <see cref="Name"/> until it is renamed.</summary>
+    public string ProjectName { get; init; } = Name;
+
+    /// <summary>Whether x-backup lists the database's folder.</summary>
+    public bool IsListed { get; init; } = true;
+
+    /// <summary>The host that the database's constraint names.</summary>
+    public string Host { get; init; } = "h2";
+
+    public string SavedAs => new SavedFolder(ProjectName, Path).Volume;
+
     public Deployment ToDeployment()
     {
-        var services = new JsonObject { ["db"] = Service(Path, "h2"), ["player"] = Service(Media, "h1") };
+        var services = new JsonObject { ["db"] = Service(Path, Host), ["player"] = Service(Media, "h1") };
         services["db"]!["deploy"]!["labels"] = new JsonObject
         {
             ["skep.backup"] = "*/2 * * * *",
             ["skep.backup.keep"] = "all",
-            [SavedFolder.Label] = Path,
         };
+        if (IsListed)
+            services["db"]!["deploy"]!["labels"]![SavedFolder.Label] = Path;
         services["player"]!["deploy"]!["labels"] = new JsonObject { ["skep.backup"] = "never" };
         if (HasVolume)
             services["db"]!["volumes"]!.AsArray().Add(JsonNode.Parse("""{ "type": "volume", "source": "logs", "target": "/logs" }"""));
         if (HasWorker)
-            services["worker"] = Service(Path, "h2");
-        var volumes = new JsonObject { ["logs"] = new JsonObject { ["name"] = $"{Name}_logs" } };
-        var project = new JsonObject { ["name"] = Name, ["services"] = services, ["volumes"] = volumes };
+            services["worker"] = Service(Path, Host);
+        var volumes = new JsonObject { ["logs"] = new JsonObject { ["name"] = $"{ProjectName}_logs" } };
+        var project = new JsonObject { ["name"] = ProjectName, ["services"] = services, ["volumes"] = volumes };
         return Translation.Of(Project.Parse(project.ToJsonString()), new ComposeFile([]));
     }
 

@@ -31,10 +31,15 @@ internal class FolderMutant : VolumeMutant
             request.Path == "/configs/create" && request.Body.Contains($"\"{FolderFile.Volume}.volume\"", StringComparison.Ordinal)
                 ? Task.FromResult(new ApiResponse(201, """{"ID":"dropped"}"""))
                 : next(request)),
+        ["HidesUnlistedFolders"] = () => new HidesFolderRecord(file => !file.IsListed),
+        ["HidesFoldersOfFormerNames"] = () => new HidesFolderRecord(file => file.ProjectName != FolderFile.Name),
+        [nameof(RecoversFormerNames)] = () => new RecoversFormerNames(),
         [nameof(HidesOtherContent)] = () => new HidesOtherContent(),
         [nameof(KeepsNoFolders)] = () => new KeepsNoFolders(),
         [nameof(DeletesFolders)] = () => new DeletesFolders(),
     };
+
+    public FolderUser User { get; set; } = null!;
 
     /// <summary>A folder in this state passes, whichever folder the helper then gets.</summary>
     private class SkipsCheck(FolderState ignored) : FolderMutant
@@ -69,6 +74,34 @@ internal class FolderMutant : VolumeMutant
         }
 
         protected override bool Concerns(FolderReport report) => report.At == Alias;
+    }
+
+    /// <summary>A deployment of such a file does not see the folder's record.</summary>
+    private sealed class HidesFolderRecord(Func<FolderFile, bool> applies) : FolderMutant
+    {
+        public override string Breaks => Invariant.CurrentWrites;
+
+        public override async Task<ApiResponse> SendAsync(ApiRequest request, Func<ApiRequest, Task<ApiResponse>> next)
+        {
+            var response = await next(request);
+            return request.Path == "/configs" && applies(User.File)
+                ? response with { Body = response.Body.Replace($"{FolderFile.Volume}.volume", "other", StringComparison.Ordinal) }
+                : response;
+        }
+    }
+
+    /// <summary>A recovery does not see that the renamed project saves the same folder.</summary>
+    private sealed class RecoversFormerNames : FolderMutant
+    {
+        public override string Breaks => Invariant.OwnFolders;
+
+        public override async Task<ApiResponse> SendAsync(ApiRequest request, Func<ApiRequest, Task<ApiResponse>> next)
+        {
+            var response = await next(request);
+            return User.Command.StartsWith("node recover", StringComparison.Ordinal) && User.File.ProjectName != FolderFile.Name
+                ? response with { Body = response.Body.Replace(FolderFile.Path, "/srv/other", StringComparison.Ordinal) }
+                : response;
+        }
     }
 
     private sealed class HidesOtherContent : FolderMutant

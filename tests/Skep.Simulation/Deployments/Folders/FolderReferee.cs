@@ -44,13 +44,20 @@ internal sealed partial class FolderReferee(VolumeWorld world, Violated violated
     }
 
     /// <summary>A plan may give up what its snapshot lacks.</summary>
-    public void Read(string line)
+    /// <param name="volume">The name under which the deployed project saves its folder.</param>
+    public void Read(string line, string volume)
     {
-        if (Restore().Match(line) is not { Success: true, Groups: var found } || found["volume"].Value != FolderFile.Volume)
+        if (Restore().Match(line) is not { Success: true, Groups: var found })
             return;
+        if (found["volume"].Value != volume)
+        {
+            if (found["volume"].Value == FolderFile.Volume)
+                violated(Invariant.OwnFolders, $"the plan restores the folder of the project's former name: {line}");
+            return;
+        }
         _expected.IntersectWith(found["id"].Success
-            ? world.Storage.SnapshotsOf(FolderFile.Volume).Single(stored => stored.Snapshot.ShortId == found["id"].Value).Writes
-            : world.Disks.Kept.First(kept => (kept.Key.Volume, kept.Key.Name) == (FolderFile.Volume, found["kept"].Value)).Value);
+            ? world.Storage.SnapshotsOf(volume).Single(stored => stored.Snapshot.ShortId == found["id"].Value).Writes
+            : world.Disks.Kept.First(kept => (kept.Key.Volume, kept.Key.Name) == (volume, found["kept"].Value)).Value);
         _isReplacing = true;
     }
 
@@ -74,7 +81,7 @@ internal sealed partial class FolderReferee(VolumeWorld world, Violated violated
             if (saved.Contains(file))
                 violated(Invariant.OwnFolders, $"{file} of {folder.Name} on {folder.Host.Name} is in a backup");
         }
-        var copies = world.Disks.CopiesOf(FolderFile.Path).Concat(world.Disks.CopiesOf(FolderFile.Volume));
+        var copies = world.Helpers.SelectMany(helper => helper.Volumes).Append(FolderFile.Path).Distinct().SelectMany(world.Disks.CopiesOf);
         if (_acknowledged.Except(copies.SelectMany(copy => copy)).FirstOrDefault() is { } lost)
             violated(Invariant.KeptWrites, $"{lost} is neither in a folder nor in a kept copy");
     }

@@ -34,6 +34,7 @@ internal sealed class FolderSequence
         _world = new(_cluster, IsStock, mutant, Violate);
         _referee = new(_world, Violate);
         _user = new(_world, _referee, Violate, _counts) { File = new(HasVolume: _random.Next(3) == 0, HasWorker: _random.Next(3) == 0) };
+        mutant.User = _user;
     }
 
     private static string Volume => FolderFile.Volume;
@@ -41,7 +42,9 @@ internal sealed class FolderSequence
     private bool IsStock => _seed % 4 == 3;
 
     private IEnumerable<Container> Writers =>
-        _cluster.Containers.Where(container => container is { IsRunning: true, Service: "app_db" or "app_worker" });
+        _cluster.Containers.Where(container => container.IsRunning && container.Service.Split('_') is [_, "db" or "worker"]);
+
+    private Container? Database => Writers.FirstOrDefault(container => container.Service == $"{_user.File.ProjectName}_db");
 
     public SequenceResult Run()
     {
@@ -63,12 +66,40 @@ internal sealed class FolderSequence
         for (var step = 0; step <= Steps; step++)
         {
             await _loop.Delay(TimeSpan.FromSeconds(20));
-            if (Writers.FirstOrDefault(container => container.Service == "app_db") is not { } database)
+            if (Database is not { } database)
                 Violate(Invariant.NoFlag, "the database does not run");
             else if (step < Steps)
                 await StepAsync(database.Host, Pick([.. _cluster.Hosts.Where(host => host != database.Host && host.IsUp)]));
             _referee.Settle();
         }
+        if (Database is not null && _cluster.Hosts.All(host => host.IsUp) && !_user.File.HasVolume)
+            await ChangeFileAsync();
+    }
+
+    /// <summary>The folder's record outlasts its entry in x-backup, and its project's name. The file still names h2.</summary>
+    private async Task ChangeFileAsync()
+    {
+        var home = _cluster.Hosts[2];
+        await BackUpAsync();
+        await ReplaceOnAsync(home);
+        _referee.Settle();
+        var isRenamed = _random.Next(2) == 0;
+        if (isRenamed)
+            await _user.RunAsync("down");
+        _user.File = isRenamed ? _user.File with { ProjectName = "shop" } : _user.File with { IsListed = false };
+        await _user.TryAsync("deploy");
+        await _loop.Delay(TimeSpan.FromSeconds(20));
+        _user.File = _user.File with { Host = home.Name };
+        await _user.RunAsync("deploy");
+        await _loop.Delay(TimeSpan.FromSeconds(20));
+        if (!isRenamed)
+            return;
+        await LoseAsync(home);
+        await _user.RunAsync($"node recover {home.Name} --replace");
+        _referee.Settle();
+        await _loop.Delay(TimeSpan.FromSeconds(20));
+        if (Database is null)
+            Violate(Invariant.NoFlag, "the database of the renamed project was not recovered");
     }
 
     private static void MountFolders(Container container) => container.Volumes.AddRange(container.Task.Spec.Spec.Container.Mounts
@@ -105,7 +136,7 @@ internal sealed class FolderSequence
         _ => BackUpAsync(),
     };
 
-    private Task BackUpAsync() => _user.RunAsync($"volume backup --project {FolderFile.Name}");
+    private Task BackUpAsync() => _user.RunAsync($"volume backup --project {_user.File.ProjectName}");
 
     private async Task BackUpOnScheduleAsync()
     {

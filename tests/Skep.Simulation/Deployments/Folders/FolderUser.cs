@@ -11,9 +11,7 @@ using Skep.Stacks.Engine;
 using Skep.Stacks.Projects;
 using Skep.Volumes;
 using Skep.Volumes.ClusterBackups;
-using Skep.Volumes.Moving;
 using Skep.Volumes.Restoring;
-using Skep.Volumes.Saving;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
@@ -23,6 +21,9 @@ namespace Skep.Simulation.Deployments.Folders;
 internal sealed class FolderUser(VolumeWorld world, FolderReferee referee, Violated violated, FaultCount counts)
 {
     public required FolderFile File { get; set; }
+
+    /// <summary>The last one that was typed.</summary>
+    public string Command { get; private set; } = "";
 
     /// <summary>Runs a command that is safe, and so must succeed.</summary>
     public async Task RunAsync(string command)
@@ -34,11 +35,12 @@ internal sealed class FolderUser(VolumeWorld world, FolderReferee referee, Viola
     /// <param name="killedAfter">The step after which the command is killed; 0 for none.</param>
     public async Task<VolumeProcess> TryAsync(string command, int killedAfter = 0)
     {
+        Command = command;
         var process = new VolumeProcess(world, command)
         {
             FaultAfter = killedAfter,
             Fault = running => running.Kill(),
-            OnLine = referee.Read,
+            OnLine = line => referee.Read(line, File.SavedAs),
         };
         if (command == "volume schedule")
             world.Cluster.Loop.After(TimeSpan.FromMinutes(5), process.Interrupt);
@@ -92,17 +94,12 @@ internal sealed class FolderUser(VolumeWorld world, FolderReferee referee, Viola
                 await new DataRollback(context, FolderFile.Name, options)
                     .RunAsync(int.Parse(to, CultureInfo.InvariantCulture), choice: null, cancellation);
                 break;
-            case ["down", "--volumes"]:
+            case ["down", .. var flags]:
                 var removal = new ProjectRemoval(context.Deploy, FolderFile.Name, engines: null!, context.Timeout);
-                await removal.RunAsync(await removal.PlanAsync(removesVolumes: true, cancellation), cancellation);
+                await removal.RunAsync(await removal.PlanAsync(removesVolumes: flags is ["--volumes"], cancellation), cancellation);
                 break;
             case ["volume", "schedule"]:
                 await new BackupScheduler(context, await ClusterStorage.ReadAsync(context, cancellation)).RunAsync(cancellation);
-                break;
-            case ["volume", "verify", var volume]:
-                var plan = (await VolumeMap.ReadAsync(context.Api, cancellation)).PlanBackup(volume);
-                var locations = await ClusterStorage.LocateAsync(context, [.. plan.Names], cancellation);
-                await new RestoreTest(context).RunAsync(new BackupJob(plan, [.. locations.Values]), cancellation);
                 break;
             case ["cluster", "recover", var lost, var successor]:
                 var volumes = new LostVolumes(context, new HashSet<string>(), (_, _) => { });

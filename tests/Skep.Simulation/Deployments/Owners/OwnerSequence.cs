@@ -1,3 +1,4 @@
+using Skep.Api.Swarm.View;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
@@ -61,9 +62,18 @@ internal sealed class OwnerSequence
         {
             await StepAsync();
             await _loop.Delay(TimeSpan.FromSeconds(20));
+            CheckStatus();
         }
         if (Database is null)
             Violate(Invariant.NoFlag, "the database does not run");
+    }
+
+    private void CheckStatus()
+    {
+        var status = new StatePicture(_mutant.ForStatus(_cluster.State.Clone()), _world.Api.Status, _cluster.Clock.Wall);
+        var rows = status.ApplicationRows.SelectMany(project => status.Application(project.Name)!.Volumes);
+        if (Database is not null && !rows.Any(row => row is { Name: Data, Service: "own_db", Backup: not null }))
+            Violate(Invariant.OwnStatus, $"the status does not show the backups of {Data} with its owner");
     }
 
     /// <summary>An empty database loads its dump, and each container's start is a write.</summary>
@@ -124,7 +134,10 @@ internal sealed class OwnerSequence
         await MustAsync($"deploy own {OwnerFile.Dump}");
         if (Database?.Volumes is [var data, var dump])
             _world.Disks.Replace(dump, data.Writes);
-        await RestoreAsync(before);
+        var test = await TryAsync($"volume verify {Data}");
+        var restore = await RestoreAsync(before);
+        if (test.Outcome == Outcome.Succeeded && restore.Outcome != Outcome.Succeeded)
+            Violate(Invariant.TrueSnapshot, $"the snapshot has passed its restore test, and is refused: {restore.Error}");
         await BackUpAsync();
     }
 
@@ -167,7 +180,7 @@ internal sealed class OwnerSequence
     }
 
     /// <summary>It may be refused, if it cannot bring the database back.</summary>
-    private async Task RestoreAsync(StoredSnapshot stored)
+    private async Task<VolumeProcess> RestoreAsync(StoredSnapshot stored)
     {
         var restore = await TryAsync($"volume restore {Data} --snapshot {stored.Snapshot.ShortId}");
         if (restore.Outcome == Outcome.Succeeded && Database?.Volumes[0].Writes.Contains(SimulatedDisks.Bulk) != true)
@@ -177,6 +190,7 @@ internal sealed class OwnerSequence
         if (restore.Outcome != Outcome.Succeeded && stored.Writes.Count > 0 && !_owner.HasDump)
             Violate(Invariant.NoFlag, restore.Error);
         await MustAsync("deploy own");
+        return restore;
     }
 
     private Task DeployAsync(OwnerFile file)
@@ -212,6 +226,7 @@ internal sealed class OwnerSequence
     private async Task<VolumeProcess> TryAsync(string command)
     {
         _lines.Clear();
+        _mutant.Command = command;
         var process = new VolumeProcess(_world, command) { OnLine = _lines.Add };
         await process.RunAsync((context, cancellation) => ExecuteAsync(command, context, cancellation));
         if (_ownersSnapshots.Except(Snapshots.Select(stored => stored.Snapshot.Id)).FirstOrDefault() is { } lost)

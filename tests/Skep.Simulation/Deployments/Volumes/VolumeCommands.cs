@@ -33,6 +33,11 @@ internal static class VolumeCommands
                 Show(context, plans);
                 await new VolumeRestore(context) { Replaces = replaces }.RunAsync(plans, cancellation);
                 break;
+            case ["volume", "verify", var volume]:
+                var tested = (await VolumeMap.ReadAsync(context.Api, cancellation)).PlanBackup(volume);
+                var locations = await ClusterStorage.LocateAsync(context, [.. tested.Names], cancellation);
+                await new RestoreTest(context).RunAsync(new BackupJob(tested, [.. locations.Values]), cancellation);
+                break;
             case ["volume", "use", var volume, var node]:
                 var place = await MovePlan.ReadAsync(context.Api, volume, node, isSaved: true, cancellation);
                 await new VolumeRestore(context).RunAsync([RestorePlan.InPlace(place)], cancellation);
