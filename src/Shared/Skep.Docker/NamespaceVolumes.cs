@@ -4,7 +4,11 @@ namespace Skep.Docker;
 public static class NamespaceVolumes
 {
     /// <param name="owner">The name of a config or service that refers to the volume, as an admin sees it.</param>
-    public static string OnEngines(string volume, string owner) => owner?.Split('@') is [_, var space] ? $"ns.{space}.{volume}" : volume;
+    public static string OnEngines(string volume, string owner) => owner?.Split('@') is [_, var space] ? In(space, volume) : volume;
+
+    /// <summary>The name on the engines.</summary>
+    /// <param name="space">Empty for none.</param>
+    public static string In(string space, string volume) => space is [_, ..] ? $"ns.{space}.{volume}" : volume;
 
     /// <returns>Null if it belongs to no namespace.</returns>
     public static (string Namespace, string Volume)? Split(string name) =>

@@ -83,8 +83,11 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>Null unless the services have left it for other storage. An import or restore since then ends that.</summary>
     public Departure? Left { get => Replaced > field?.Generation ? null : field; init; }
 
-    /// <summary>Hosts that still have a copy of a volume whose current copy was deleted.</summary>
+    /// <summary>Hosts that the volume has left, and that may still have a copy. A storage record keeps them after its deletion.</summary>
     public HostList OldCopies { get; init; }
+
+    /// <summary>All other hosts that are known to have had a copy.</summary>
+    public HostList OtherHosts => OldCopies.With(Unchecked.Names).With(Diverged.Names).Without(Hostname);
 
     /// <summary>The fingerprint of the copy that the last move has left. A killed move does not mark that copy.</summary>
     public string? MovedFingerprint { get; init; }
@@ -133,6 +136,10 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options,
             mount.VolumeOptions?.Labels);
 
+    /// <summary>The record of a namespace, with the name that an admin's commands need.</summary>
+    /// <param name="space">Empty for none.</param>
+    public VolumeRecord ForAdmins(string space) => this with { Volume = NamespaceVolumes.In(space, Volume) };
+
     /// <summary>The record of a new generation, which no node has stored yet.</summary>
     public VolumeRecord Advance(DateTimeOffset now) =>
         this with { Generation = Math.Max(Generation + 1, now.ToUnixTimeSeconds()), IsStamped = false, Doubt = VolumeDoubt.None };
@@ -147,6 +154,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         Hostname = hostname,
         Unchecked = Unchecked.With(Hostname).Without(hostname),
         Diverged = Diverged.Without(hostname),
+        OldCopies = OldCopies.With(Hostname).Without(hostname),
     };
 
     /// <summary>The record once its services have left, or for null have returned. Its host is yet to be told.</summary>

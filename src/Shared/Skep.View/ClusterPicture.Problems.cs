@@ -167,7 +167,7 @@ public abstract partial class ClusterPicture
         Obstacles = () => ObstaclesOf(service.Id),
         Needs = () => NeedsOf(service.Id),
         LostData = () => Data.LostNode(service.Id),
-        DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs),
+        DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs, Namespace),
         Nodes = Nodes,
         Services = Services,
         Releases = () => Releases.Of(service.Application),

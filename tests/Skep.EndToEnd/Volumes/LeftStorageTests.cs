@@ -24,9 +24,7 @@ public sealed class LeftStorageTests
         async Task RestoreAsync(string state, string current)
         {
             await cluster.RestoreStateAsync($"{cluster.Hosts.Folder}/{state}");
-            await Eventually.SeeAsync("the stale storage to be reported", 240, () => cluster.TrySkepAsync("status notes"),
-                status => string.Join(' ', status.Out.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
-                    .Contains($"have left it for {current}", StringComparison.Ordinal));
+            await SeeInStatusAsync(() => cluster.TrySkepAsync("status notes"), $"have left it for {current}");
             Assert.DoesNotContain("Running", await cluster.DockerAsync(
                 "service ps notes_app --filter desired-state=running --format {{.CurrentState}}"), StringComparison.Ordinal);
         }
@@ -67,6 +65,74 @@ public sealed class LeftStorageTests
         (await DeployAsync("more")).OrFail();
         Assert.Equal("", await cluster.ExecAsync("notes_app", "ls /data"));
     }
+
+    [Fact]
+    public async Task Neither_a_global_service_nor_a_namespace_returns_to_stale_data()
+    {
+        Assert.SkipWhen(VolumeCluster.IsStock, "only Skep managers restore their state, and have namespaces");
+        await using var cluster = await VolumeCluster.StartAsync();
+        var share = Directory.CreateDirectory($"{cluster.Hosts.Folder}/share").FullName;
+        var (file, state) = ($"{cluster.Hosts.Folder}/compose.yaml", $"{cluster.Hosts.Folder}/state.skep");
+        async Task<CommandResult> AsTeamAsync(Func<Task<CommandResult>> command)
+        {
+            cluster.Environment["DOCKER_CUSTOM_HEADERS"] = "Skep-Role=developer,Skep-Namespace=team";
+            var result = await command();
+            cluster.Environment.Remove("DOCKER_CUSTOM_HEADERS");
+            return result;
+        }
+        async Task<CommandResult> DeployAsync(string compose, string flags)
+        {
+            await File.WriteAllTextAsync(file, compose);
+            return await cluster.TrySkepAsync($"deploy --yes -f {file} {flags}");
+        }
+        Task<CommandResult> DeployNotesAsync(string storage, string flags = "") =>
+            AsTeamAsync(() => DeployAsync(Notes(storage, share, "sleep 1d", "date >>/data/starts; sleep 1d"), $"-p notes {flags}".Trim()));
+        int StartsIn(string folder) => File.ReadAllLines($"{folder}/starts").Length;
+
+        await cluster.SkepAsync("namespace create team --allow host-mounts");
+        (await DeployNotesAsync(share)).OrFail();
+        (await DeployAsync(Agent("data"), "-p logs")).OrFail();
+        await cluster.SkepAsync($"cluster backup {state}");
+        (await DeployNotesAsync("more", $"--abandon-volume {share}")).OrFail();
+        (await DeployAsync(Agent("more"), "-p logs --abandon-volume logs_data")).OrFail();
+        await Eventually.SeeAsync("the leader to tell a node what the namespace has left", 120,
+            () => cluster.DockerAsync("config ls -q --filter label=io.skep.volume.unchecked"), ids => ids.Length == 0);
+
+        await cluster.RestoreStateAsync(state);
+        await SeeInStatusAsync(() => cluster.TrySkepAsync("status logs"), "have left it for logs_more");
+        await SeeInStatusAsync(() => AsTeamAsync(() => cluster.TrySkepAsync("status notes")), "have left it for notes_more");
+        await SeeInStatusAsync(() => AsTeamAsync(() => cluster.TrySkepAsync("status notes")), "confirm ns.team.notes_storage-");
+        (await DeployAsync(Agent("more"), "-p logs")).OrFail();
+        (await DeployNotesAsync("more")).OrFail();
+        Assert.All([share, cluster.DataOf("logs_data", "h1"), cluster.DataOf("logs_data", "h4")], left => Assert.Equal(1, StartsIn(left)));
+
+        const string Volume = "ns.team.notes_more";
+        await cluster.VolumeAsync($"move {Volume} h1 --yes");
+        (await AsTeamAsync(() => cluster.TrySkepAsync("down -p notes --yes"))).OrFail();
+        await cluster.VolumeAsync($"rm {Volume} --yes");
+        var starts = StartsIn(cluster.DataOf(Volume, "h4"));
+        Assert.Contains($"skep volume use {Volume} h4", (await DeployNotesAsync("more")).Err, StringComparison.Ordinal);
+        await cluster.VolumeAsync($"use {Volume} h4 --yes");
+        (await DeployNotesAsync("more")).OrFail();
+        Assert.Equal(starts + 1, StartsIn(cluster.DataOf(Volume, "h4")));
+    }
+
+    private static Task<CommandResult> SeeInStatusAsync(Func<Task<CommandResult>> status, string words) =>
+        Eventually.SeeAsync($"the status to say: {words}", 240, status, result =>
+            string.Join(' ', result.Out.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
+                .Contains(words, StringComparison.Ordinal));
+
+    private static string Agent(string volume) => $$"""
+        services:
+          agent:
+            image: box:1
+            restart: always
+            stop_signal: SIGKILL
+            command: [sh, -c, 'date >>/data/starts; sleep 1d']
+            volumes: ["{{volume}}:/data"]
+            deploy: { mode: global, update_config: { monitor: 2s, parallelism: 0 } }
+        volumes: { data: {}, more: {} }
+        """;
 
     private static string Notes(string storage, string share, string web, string app) => $$"""
         x-shared: [{{(storage == share ? share : "")}}]

@@ -23,6 +23,13 @@ internal sealed class CopySurvey(
         return new(context, searches, isExpected);
     }
 
+    /// <summary>The nodes on which a volume's services may run: those of its namespace if that has any, or else the common ones.</summary>
+    public static List<Types.Node> NodesOf(string volume, IReadOnlyList<Types.Node> nodes)
+    {
+        var (byOwner, space) = (nodes.ToLookup(DockerLabels.NamespaceOf), NamespaceVolumes.Split(volume)?.Namespace);
+        return [.. byOwner[byOwner.Contains(space) ? space : null]];
+    }
+
     public bool Lacks(Types.Node node, string volume) => searches[volume].Missing.Contains(node.ID);
 
     public bool Has(Types.Node node, string volume) => searches[volume].Found.Contains(node.ID);

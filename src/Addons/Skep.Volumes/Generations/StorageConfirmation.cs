@@ -4,8 +4,8 @@ using Skep.Volumes.Helpers;
 namespace Skep.Volumes.Generations;
 
 /// <summary>
-/// Confirms the records of host folders and shared storage, which only say whether services have left them. It stores
-/// that on a node, and reads it there after a restore of the state.
+/// Confirms the storage records that only say whether services have left a host folder, shared storage or per-node
+/// volumes. It stores that on a node, and reads it there after a restore of the state.
 /// </summary>
 internal sealed class StorageConfirmation(VolumeContext context)
 {
@@ -29,7 +29,7 @@ internal sealed class StorageConfirmation(VolumeContext context)
     public async Task<VolumeRecord> ConfirmAsync(
         VolumeRecord old, IReadOnlyList<Types.Node> nodes, CopySurvey survey, CancellationToken cancellation)
     {
-        var usable = nodes.Where(node => node.TakesTasks() && DockerLabels.NamespaceOf(node) is null).ToList();
+        var usable = CopySurvey.NodesOf(old.Volume, nodes).FindAll(node => node.TakesTasks());
         var record = old;
         if (old.Doubt == VolumeDoubt.Unconfirmed)
         {

@@ -55,7 +55,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
     {
         var (records, storage) = await new VolumeRecordStore(_api).ReadBothKindsAsync(cancellation);
         var present = volumes.Select(name => records.GetValueOrDefault(name) ?? storage.GetValueOrDefault(name))
-            .OfType<VolumeRecord>().Where(record => record.OldCopies.Text is null).ToList();
+            .OfType<VolumeRecord>().Where(record => record.Source is null || record.OldCopies.Text is null).ToList();
         var nodes = await ConnectedNodesAsync(cancellation);
         await using var survey = await CopySurvey.StartAsync(
             context, [.. volumes.Where(records.ContainsKey), VolumeLabels.GenerationsVolume], nodes,
@@ -111,10 +111,9 @@ public sealed class VolumeConfirmation(VolumeContext context)
         VolumeRecord record, IReadOnlyList<Types.Node> nodes, CopySurvey survey, CancellationToken cancellation)
     {
         var volume = record.Volume;
-        var space = NamespaceVolumes.Split(volume)?.Namespace;
+        var suspects = record.Doubt == VolumeDoubt.None ? [] : CopySurvey.NodesOf(volume, nodes).ToHashSet();
         var candidates = nodes
-            .Where(node => IsNamed(record, node) || node.Description.Hostname == record.Hostname
-                || (record.Doubt != VolumeDoubt.None && DockerLabels.NamespaceOf(node) == space))
+            .Where(node => IsNamed(record, node) || node.Description.Hostname == record.Hostname || suspects.Contains(node))
             .Where(node => node.ID == record.NodeId || !survey.Lacks(node, volume))
             .ToLookup(node => node.TakesTasks());
         var asked = candidates[true].ToList();

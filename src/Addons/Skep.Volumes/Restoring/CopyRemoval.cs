@@ -31,8 +31,11 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             { Status.State: NodeState.Ready } home => $". Its current data stays on {home.Description.Hostname}",
             var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State.Name()}. {backups}",
         };
+        // A remembered copy blocks deployments until this command has run, even if it was deleted by hand.
+        var oldCopies = new OldCopyRecords(context);
+        var mayBeGone = isCurrent || (await oldCopies.ReadAsync(volume, cancellation)).Names.Contains(name);
         if (!isCurrent)
-            risk += $". {Describe(await ReadAsync(volume, place, cancellation), record)}";
+            risk += $". {Describe(await ReadAsync(volume, place, mayBeGone, cancellation), record)}";
         if (!approve($"DELETE  {volume}  on {name}{risk}"))
             return name;
 
@@ -45,15 +48,16 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted. See: skep volume ls");
         await context.Helpers.RemoveAsync([volume], locked);
         if (isCurrent)
-            await new OldCopyRecords(context).RememberAsync(record!, map.Nodes, locked);
+            await oldCopies.RememberAsync(record!, map.Nodes, locked);
         await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
-        if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !isCurrent)
+        if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !mayBeGone)
             throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
         if (isCurrent)
             await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
         else
-            await new OldCopyRecords(context).ForgetAsync(volume, name, locked);
-        await new MoveRecords(context).UpdateAsync([volume], other => other with { Diverged = other.Diverged.Without(name) });
+            await oldCopies.ForgetAsync(volume, name, locked);
+        await new MoveRecords(context).UpdateAsync(
+            [volume], other => other with { Diverged = other.Diverged.Without(name), OldCopies = other.OldCopies.Without(name) });
         return name;
     }
 
@@ -142,10 +146,10 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
                 + $"so skep cannot delete the volume. Run on that node: docker volume rm {volume}");
     }
 
-    private async Task<NodeCopy> ReadAsync(string volume, Types.Node node, CancellationToken cancellation)
+    private async Task<NodeCopy> ReadAsync(string volume, Types.Node node, bool mayBeGone, CancellationToken cancellation)
     {
         await using var survey = await CopySurvey.StartAsync(context, [volume], [node], (_, _) => true, cancellation);
-        return survey.Lacks(node, volume)
+        return survey.Lacks(node, volume) && !mayBeGone
             ? throw new CommandException($"{node.Description.Hostname} has no volume {volume}. See: skep volume ls")
             : await survey.ReadAsync(node, volume, cancellation);
     }

@@ -44,7 +44,7 @@ internal static class ReturnChecks
         return plan.Restores is not null || left is not null || WasLeft(step, mount, record, cluster.Releases) ? change.From.Source : null;
     }
 
-    /// <summary>The releases also know the departures that no record has: those before 0.5.0, and those in a namespace.</summary>
+    /// <summary>The releases also know the departures that no record has, such as those before 0.5.0.</summary>
     private static bool WasLeft(ServiceStep step, Mount mount, VolumeRecord? record, ReleaseHistory history)
     {
         var releases = history.All.Where(release => release.Outcome == Release.Succeeded).ToList();

@@ -3,7 +3,7 @@ using Skep.Planning.Specs;
 namespace Skep.Planning.Volumes;
 
 /// <summary>Records that services have left some storage, or have returned to it.</summary>
-/// <param name="Record">Names the record. For storage that is no local volume, it also names the node that is told.</param>
+/// <param name="Record">Names the record. For storage without a volume record, it also names the node that is told.</param>
 /// <param name="Left">Null for a return.</param>
 public sealed record DepartureStep(VolumeRecord Record, Departure? Left)
 {
@@ -32,8 +32,8 @@ public static class Departures
             var users = specs.Concat(isLocal ? cluster.Others.Select(service => service.Spec) : []);
             if (users.Any(spec => StorageChange.Writes(spec, from.Source, from.Target)) || !left.IsWellFormed())
                 continue;
-            if ((isLocal ? new(from.Source, "", "", "") : NewRecord(project, change, cluster)) is { } record)
-                steps.Add(new(record, left));
+            var hasRecord = isLocal && !change.Former.IsPerNode();
+            steps.Add(new(hasRecord ? new(from.Source, "", "", "") : NewRecord(project, change, cluster), left));
             // No advice may name storage that was left in its turn.
             steps.AddRange(
                 from earlier in cluster.VolumeRecords.Values.Concat(cluster.StorageRecords.Values)
@@ -49,9 +49,12 @@ public static class Departures
     }
 
     /// <returns>Null if there is none.</returns>
-    public static VolumeRecord? RecordOf(string project, Mount mount, ClusterFacts cluster) => VolumeRecord.AppliesTo(mount)
-        ? cluster.VolumeRecords.GetValueOrDefault(mount.Source)
-        : cluster.StorageRecords.GetValueOrDefault(Departure.NameOf(project, mount.Source));
+    public static VolumeRecord? RecordOf(string project, Mount mount, ClusterFacts cluster)
+    {
+        // A local volume has a storage record too if a service with a copy on each node has left it.
+        var storage = cluster.StorageRecords.GetValueOrDefault(Departure.NameOf(project, mount.Source));
+        return VolumeRecord.AppliesTo(mount) && storage?.Left is null ? cluster.VolumeRecords.GetValueOrDefault(mount.Source) : storage;
+    }
 
     /// <summary>Storage to which only a restored state has returned was abandoned already, and needs no flag again.</summary>
     internal static PlanOptions WithAbandoned(PlanOptions options, Deployment deployment, ClusterFacts cluster) => options with
@@ -88,15 +91,13 @@ public static class Departures
         : HasPrefix(record, project) || cluster.Releases.All.SelectMany(release => release.Content?.Services ?? [])
             .Any(service => service.Data.Contains(record.Volume));
 
-    /// <summary>A host folder's own node is told. For shared storage any node will do, because a restore asks all.</summary>
-    /// <returns>Null in a namespace, whose only such storage is shared, and known from its releases.</returns>
-    private static VolumeRecord? NewRecord(string project, StorageChange change, ClusterFacts cluster)
+    /// <summary>A host folder's own node is told. For other storage any node will do, because a restore asks all.</summary>
+    private static VolumeRecord NewRecord(string project, StorageChange change, ClusterFacts cluster)
     {
         var home = change.Former.PinnedNode() ?? cluster.Releases.Current?.FindService(change.Former.Name)?.BindNode;
         var isShared = MountStorage.Of(change.From, change.Former.Labels) != StorageKind.Local;
         var node = (isShared ? change.Step.Node?.Id : home) ?? "";
-        return cluster.Namespace.Length > 0 ? null
-            : OnItsNode(new(Departure.NameOf(project, change.From.Source), "", node, "") { Source = change.From.Source }, cluster);
+        return OnItsNode(new(Departure.NameOf(project, change.From.Source), "", node, "") { Source = change.From.Source }, cluster);
     }
 
     private static VolumeRecord OnItsNode(VolumeRecord record, ClusterFacts cluster) =>

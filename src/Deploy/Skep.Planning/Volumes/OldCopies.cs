@@ -15,4 +15,16 @@ internal static class OldCopies
             ? search
             : new(remembered, search?.Missing ?? new HashSet<string>()) { AreOld = true };
     }
+
+    /// <param name="nodes">The IDs of those with an old copy.</param>
+    public static string Explain(string volume, IReadOnlySet<string> nodes, ClusterFacts cluster)
+    {
+        var (hosts, name) = (VolumeLocation.HostnamesOf(nodes, cluster), NamespaceVolumes.In(cluster.Namespace, volume));
+        var decider = cluster.Permit.IsConfined ? "An admin must decide. " : "";
+        return nodes.Count == 1
+            ? $"{hosts} has only an old copy of {volume}, from before a move or restore. {decider}"
+                + $"To use it: skep volume use {name} {hosts}. To start empty: skep volume rm {name} --node {hosts}"
+            : $"{hosts} have only old copies of {volume}, from before a move or restore. {decider}"
+                + $"To use one: skep volume use {name} NODE. To start empty, delete each: skep volume rm {name} --node NODE";
+    }
 }

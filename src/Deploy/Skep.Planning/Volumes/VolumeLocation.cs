@@ -50,12 +50,7 @@ internal sealed record VolumeLocation(string Source)
             return new(source);
         var search = OldCopies.SearchOf(source, cluster);
         var found = OfNodes(source, [.. search?.Found ?? new HashSet<string>()], cluster) with { NeedsSearch = true };
-        return search?.AreOld != true || found.Home?.Hostname is not { } host ? found : found with
-        {
-            Doubt = $"{host} has only an old copy of {source}, from before a move or restore. "
-                + (cluster.Permit.IsConfined ? "An admin must decide. " : "")
-                + $"To use it: skep volume use {source} {host}. To start empty: skep volume rm {source} --node {host}",
-        };
+        return search?.AreOld == true ? found with { Doubt = OldCopies.Explain(source, search.Found, cluster) } : found;
     }
 
     /// <summary>Where the last release that mounted a host folder had it, for when no service tells.</summary>
@@ -96,7 +91,8 @@ internal sealed record VolumeLocation(string Source)
         };
         var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
         // Its services wait anyway while the node is down. ReturnChecks knows whether a plan uses storage that was left.
-        if (record.Doubt != VolumeDoubt.Left && DoubtText.Of(record) is { } doubt && node?.Status.State == NodeState.Ready)
+        if (record.Doubt != VolumeDoubt.Left && node?.Status.State == NodeState.Ready
+            && DoubtText.Of(record.ForAdmins(cluster.Namespace)) is { } doubt)
             return location with { Doubt = $"{doubt}" };
         if (record.IsImporting)
         {

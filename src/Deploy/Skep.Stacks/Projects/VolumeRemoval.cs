@@ -35,12 +35,20 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
             }
             if (reasons.Count > 0)
                 failures[volume.Name] = string.Join("; ", reasons);
-            else if (plan.Cluster.VolumeRecords.ContainsKey(volume.Name))
-                await new VolumeRecordStore(context.Api).WriteAsync(volume.Name, record: null, cancellation);
-            else if (volume.Unasked.Count == 0)
-                await new VolumeRecordStore(context.Api).DeleteStorageAsync(volume.Name, cancellation);
+            else
+                await DropRecordAsync(volume, plan.Cluster, cancellation);
         }
         return failures;
+    }
+
+    /// <summary>The old copies on nodes that have not answered are remembered, or the next deployment might start on one.</summary>
+    private async Task DropRecordAsync(ProjectVolume volume, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        var (store, record) = (new VolumeRecordStore(context.Api, context.NewId), cluster.VolumeRecords.GetValueOrDefault(volume.Name));
+        var known = (record ?? cluster.StorageRecords.GetValueOrDefault(volume.Name))?.OtherHosts.Names ?? [];
+        await store.WriteOldCopiesAsync(volume.Name, default(HostList).With(known.Intersect(volume.Unasked)), cancellation);
+        if (record is not null)
+            await store.WriteAsync(volume.Name, record: null, cancellation);
     }
 
     private async Task RemoveThroughManagerAsync(string volume, VolumeCopy copy, CancellationToken cancellation)

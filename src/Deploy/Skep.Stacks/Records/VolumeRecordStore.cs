@@ -36,23 +36,21 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
 
     public async Task DeleteStorageAsync(string name, CancellationToken cancellation)
     {
-        if (await api.ConfigRecords.FindAsync(RecordLabels.NameOf(name, RecordLabels.Storage), cancellation) is { } config
+        if (await FindAsync(name, RecordLabels.Storage, cancellation) is { Present: { } config }
             && VolumeRecord.Parse(config.Spec.Labels) is not null)
             await api.Configs.EnsureDeletedAsync(config.ID, cancellation);
     }
 
+    /// <summary>Stores which hosts still have a volume whose current copy is deleted.</summary>
+    public Task WriteOldCopiesAsync(string volume, HostList hosts, CancellationToken cancellation) => hosts.Text is null
+        ? DeleteStorageAsync(volume, cancellation)
+        : WriteAsync(volume, new(volume, "", "", "") { Source = volume, OldCopies = hosts }, cancellation);
+
     /// <param name="record">Null to delete it. An empty ID is replaced by a new one.</param>
     public async Task WriteAsync(string volume, VolumeRecord? record, CancellationToken cancellation)
     {
-        var name = RecordLabels.NameOf(volume, record?.Source is null ? RecordLabels.Volume : RecordLabels.Storage);
-        if (record?.Source is null && NamespaceVolumes.Split(volume) is var (space, inside)
-            && $"{RecordLabels.NameOf(inside, RecordLabels.Volume)}@{space}" is var theirs
-            && await api.ConfigRecords.FindAsync(theirs, cancellation) is not null)
-        {
-            // The namespace's own record is the one that its scheduling and its deployments follow.
-            (name, record) = (theirs, record is null ? null : record with { Volume = inside });
-        }
-        var present = await api.ConfigRecords.FindAsync(name, cancellation);
+        var kind = record?.Source is null ? RecordLabels.Volume : RecordLabels.Storage;
+        var (name, recorded, present) = await FindAsync(volume, kind, cancellation);
         if (present is not null && VolumeRecord.Parse(present.Spec.Labels) is null)
         {
             throw new CommandException($"cannot record which node has the volume {volume}: "
@@ -64,11 +62,28 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
                 await api.Configs.EnsureDeletedAsync(present.ID, cancellation);
             return;
         }
-        var labels = (record.Id.Length > 0 ? record : record with { Id = (newId ?? Engine.DeployContext.RandomId)() }).ToLabels();
+        var id = record.Id.Length > 0 ? record.Id : (newId ?? Engine.DeployContext.RandomId)();
+        var labels = (record with { Volume = recorded, Id = id }).ToLabels();
         if (await RecordConfigs.TryWriteAsync(api, present, name, labels, VolumeRecord.Content.ToArray(), cancellation) is null)
             throw new CommandException($"another command has just changed the record of the volume {volume}. Try again");
         // The volume has a current copy again, so its old copies are no longer the only ones.
         if (present is null && record.Source is null)
             await DeleteStorageAsync(volume, cancellation);
+    }
+
+    /// <summary>An admin records a namespace's volume in that namespace, because its deployments see no other record.</summary>
+    /// <returns>The config's name, the volume's name in it, and the config if it exists.</returns>
+    private async Task<(string Name, string Volume, Types.Config? Present)> FindAsync(
+        string volume, string kind, CancellationToken cancellation)
+    {
+        var name = RecordLabels.NameOf(volume, kind);
+        var outside = await api.ConfigRecords.FindAsync(name, cancellation);
+        if (NamespaceVolumes.Split(volume) is not var (space, inner) || (await api.PermitAsync(cancellation)).IsConfined)
+            return (name, volume, outside);
+        var theirs = $"{RecordLabels.NameOf(inner, kind)}@{space}";
+        var inside = await api.ConfigRecords.FindAsync(theirs, cancellation);
+        return inside is not null || (outside is null && await api.Namespaces.FindAsync(space, cancellation) is not null)
+            ? (theirs, inner, inside)
+            : (name, volume, outside);
     }
 }

@@ -26,6 +26,12 @@ public sealed partial class SchedulingRule
         refused.Add(taskId);
         if (node is null)
             return;
+        if (filters.OfNode.Pin?.Held is { } held)
+        {
+            _refusedByRecord.Add(taskId);
+            turn.Explain(task, $"{Obstacle.NoNode} ({Docker.VolumeWait.Of(held)})");
+            return;
+        }
         turn.Explain(task, filters.Explain([node]));
         // The new task of a move evicts nothing, since the old one still runs.
         if (task.Slot == 0 && MayEvict(task, filters))

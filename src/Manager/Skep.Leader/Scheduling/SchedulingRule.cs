@@ -34,6 +34,7 @@ public sealed partial class SchedulingRule : IIndexingRule
     private readonly PendingQueue _queue = new();
     private readonly WorkSet<string> _preassigned = new();
     private readonly Dictionary<string, HashSet<string>> _refusedByNode = [];
+    private readonly HashSet<string> _refusedByRecord = []; // preassigned tasks that a volume record blocks
     private readonly WorkSet<string> _changedNodes = new();
     private readonly WorkSet<string> _stopped = new();
     private readonly AssignmentPlan _plan;
@@ -75,7 +76,7 @@ public sealed partial class SchedulingRule : IIndexingRule
     public bool HasWork =>
         _queue.Highest is not null || _preassigned.Count > 0 || _stopped.Count > 0 || _prioritiesChanged
         || _changedNodes.Count > 0 || _inherited.Any
-        || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
+        || (_recordsChanged && _withVolumes.Count + _refusedByRecord.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
     public DateTimeOffset? NextDue
     {
@@ -266,6 +267,7 @@ public sealed partial class SchedulingRule : IIndexingRule
     private void Leave(TaskRecord task)
     {
         _preemption.Release(new(null, task.Id));
+        _refusedByRecord.Remove(task.Id);
         if (task.NodeId.Length == 0)
             _groups.GetValueOrDefault(GroupKey.Of(task))?.Leave(task.Id);
         else if (_refusedByNode.TryGetValue(task.NodeId, out var refused) && refused.Remove(task.Id) && refused.Count == 0)
@@ -298,6 +300,9 @@ public sealed partial class SchedulingRule : IIndexingRule
                 group.Ranking = null;
                 _queue.Add(group);
             }
+            foreach (var id in _refusedByRecord)
+                _preassigned.Add(id);
+            _refusedByRecord.Clear();
         }
         if (_placesChanged)
         {

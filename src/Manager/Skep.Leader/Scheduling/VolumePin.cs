@@ -18,12 +18,13 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <summary>A record that keeps the task from every node; null if none does.</summary>
     public VolumeRecord? Held => Record.BlocksTasks ? Record : Next?.Held;
 
-    /// <returns>Null if no record applies. None does to global services and jobs, whose volumes are per node.</returns>
+    /// <returns>Null if no record applies.</returns>
     public static VolumePin? Of(ClusterState state, TaskRecord task) =>
-        task.Slot == 0 ? null : Of(state, task.Spec.ServiceAnnotations, task.Spec.Spec);
+        Of(state, task.Spec.ServiceAnnotations, task.Spec.Spec, isGlobal: task.Slot == 0);
 
-    /// <summary>The records that apply to the tasks of a replicated service or job.</summary>
-    public static VolumePin? Of(ClusterState state, Annotations service, TaskSpec spec)
+    /// <summary>The records that apply to the tasks of a service or job.</summary>
+    /// <param name="isGlobal">Its volumes are per node, so only storage records apply.</param>
+    public static VolumePin? Of(ClusterState state, Annotations service, TaskSpec spec, bool isGlobal = false)
     {
         if (spec.Container is not { Mounts: { Count: > 0 } mounts } || CopiesVolumes(service))
             return null;
@@ -32,10 +33,10 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         {
             // A storage record names no node. It only blocks.
             if (StorageNameOf(service, mount) is { } name
-                && Read(state, "", name, RecordLabels.Storage) is { } storage && At(mount, storage).BlocksTasks)
+                && Read(state, service.Namespace, name, RecordLabels.Storage) is { } storage && At(mount, storage).BlocksTasks)
                 pin = new(storage with { Hostname = string.Concat(mount.Source.Where(letter => !char.IsWhiteSpace(letter))) }, pin);
         }
-        for (var i = mounts.Count - 1; i >= 0; i--)
+        for (var i = mounts.Count - 1; i >= 0 && !isGlobal; i--)
         {
             if (VolumeOf(service, mounts[i]) is { } volume && Find(state, service.Namespace, volume) is { } record)
                 pin = new(At(mounts[i], record), pin);
@@ -59,11 +60,18 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         spec.Container is { Mounts.Count: > 0 } container
         && container.Mounts.Any(mount => CanHaveRecord(mount) || HoldsData(mount) || mount.Type == Mount.Types.Type.Bind);
 
-    /// <returns>The name of the storage record that a project's mount may have; null if it can have none.</returns>
+    /// <returns>The name of the storage record that a project's mount may have in its namespace; null if it can have none.</returns>
     public static string? StorageNameOf(Annotations service, Mount mount) =>
-        service.Namespace.Length == 0 && !CanHaveRecord(mount) && HoldsData(mount) && service.Label(DockerLabels.Stack) is { } project
-            ? Departure.NameOf(project, mount.Source)
+        HoldsData(mount) && service.Label(DockerLabels.Stack) is { } project
+            ? Departure.NameOf(FullName.Short(project), InnerSourceOf(service, mount))
             : null;
+
+    /// <summary>A mount's source as the service's namespace calls it.</summary>
+    public static string InnerSourceOf(Annotations service, Mount mount) =>
+        FullName.OwnerOfVolume(mount.Source) is var (space, volume) && space == service.Namespace ? volume : mount.Source;
+
+    public static bool HasRecord(ClusterState state, Annotations service, Mount mount) =>
+        CanHaveRecord(mount) && Find(state, service.Namespace, mount.Source) is not null;
 
     public static bool IsRecord(Config? config) => VolumeRecord.Parse(config?.Spec?.Annotations?.Labels) is not null;
 
@@ -96,7 +104,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <param name="source">The volume's name on the engines, which has a prefix if it belongs to a namespace.</param>
     private static VolumeRecord? Find(ClusterState state, string space, string source)
     {
-        // Only admins run skep volume. If the namespace has no record of the volume, they record its hold outside.
+        // A restored state, or a skep before 0.5.0, may hold a namespace's volume with a record outside.
         if (Read(state, "", source) is { } record && (space.Length == 0 || record.BlocksTasks))
             return record;
         // A service outside the namespaces can mount their volumes too.

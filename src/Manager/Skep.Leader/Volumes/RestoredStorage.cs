@@ -6,8 +6,8 @@ using Skep.Wire;
 namespace Skep.Leader.Volumes;
 
 /// <summary>
-/// Since a state was saved, the services of its projects may have left their host folders and shared storage. Those get
-/// an unconfirmed record, which lasts until the nodes have been asked.
+/// Since a state was saved, the services of its projects may have left storage that has no volume record: host folders,
+/// shared storage, and per-node volumes. Those get an unconfirmed record until the nodes have been asked.
 /// </summary>
 internal static class RestoredStorage
 {
@@ -18,22 +18,26 @@ internal static class RestoredStorage
             yield break;
         var projects = state.Configs.Values.Select(config => config.Spec.Annotations)
             .Where(config => config.Label(RecordLabels.Kind) == RecordLabels.Release)
-            .Select(config => config.Label(RecordLabels.Project)).ToHashSet();
+            .Select(config => FullName.Of(config.Label(RecordLabels.Project) ?? "", config.Namespace)).ToHashSet();
         var uses =
             from service in state.Services.Values.OrderBy(service => service.Id, StringComparer.Ordinal)
             let labels = service.Spec.Annotations
-            where projects.Contains(labels.Label(DockerLabels.Stack)) && !VolumeLabels.IsSkeps(labels.Labels)
-            where service.Spec is { Global: null, GlobalJob: null }
+            where labels.Label(DockerLabels.Stack) is { } stack && projects.Contains(stack) && !VolumeLabels.IsSkeps(labels.Labels)
             from mount in service.Spec.Task.Container?.Mounts ?? []
+            where service.Spec is not { Global: null, GlobalJob: null } || !VolumePin.HasRecord(state, labels, mount)
             let name = VolumePin.StorageNameOf(labels, mount)
             where name is not null && RecordLabels.IsPlainName(name)
-            group (Service: service, Mount: mount) by name;
+            group (Service: service, Mount: mount) by (Name: name, labels.Namespace);
         foreach (var storage in uses)
         {
             var (service, mount) = storage.First();
             var home = HomeOf(service.Spec, mount, state);
-            var record = new VolumeRecord(storage.Key, "", home?.Id ?? "", home?.Description?.Hostname ?? "") { Source = mount.Source };
-            var present = state.Configs.ByName(record.ConfigName);
+            var record = new VolumeRecord(storage.Key.Name, "", home?.Id ?? "", home?.Description?.Hostname ?? "")
+            {
+                Source = VolumePin.InnerSourceOf(service.Spec.Annotations, mount),
+            };
+            var name = FullName.Of(record.ConfigName, storage.Key.Namespace);
+            var present = state.Configs.ByName(name);
             var saved = VolumeRecord.Parse(present?.Spec.Annotations.Labels);
             if (present is not null && saved is null)
                 continue;
@@ -45,7 +49,7 @@ internal static class RestoredStorage
                 Left = saved?.Doubt == VolumeDoubt.None ? null : saved?.Left,
             };
             var config = present?.Clone() ?? new() { Id = newId(), Spec = new() { Data = ByteString.CopyFrom(VolumeRecord.Content) } };
-            config.Spec.Annotations = new() { Name = record.ConfigName, Labels = { record.ToLabels() } };
+            config.Spec.Annotations = new() { Name = name, Labels = { record.ToLabels() } };
             yield return config;
         }
     }

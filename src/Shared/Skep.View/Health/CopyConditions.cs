@@ -20,17 +20,19 @@ internal static class CopyConditions
         let service = user is null ? null : facts.ServicesById[user.ServiceId]
         // A service that waits for the volume has this problem already.
         let waiting = facts.Causes[service?.Id ?? ""].FirstOrDefault(problem => problem.Cause == s_inDoubt)
-        let problem = waiting ?? ProblemOf(record, service is null ? Subject.Cluster : Subject.Of(service))
+        let problem = waiting ?? ProblemOf(record.ForAdmins(facts.Namespace), service is null ? Subject.Cluster : Subject.Of(service))
         select Condition.Of("volume", record.Volume, service?.Application ?? "", [problem], doubt: null, "", facts.Now);
 
     /// <inheritdoc cref="ServiceCase.DoubtOf"/>
-    public static Problem? DoubtOf(string volume, ServiceRow service, IEnumerable<ConfigRow> configs)
+    /// <param name="space">That of the reader.</param>
+    public static Problem? DoubtOf(string volume, ServiceRow service, IEnumerable<ConfigRow> configs, string space)
     {
-        var name = RecordLabels.NameOf(volume, RecordLabels.Volume) + HealthFacts.Split(service.Name).Suffix;
-        var storage = RecordLabels.NameOf(volume, RecordLabels.Storage);
+        var suffix = HealthFacts.Split(service.Name).Suffix;
+        var name = RecordLabels.NameOf(volume, RecordLabels.Volume) + suffix;
+        var storage = RecordLabels.NameOf(volume, RecordLabels.Storage) + suffix;
         var records = RecordsIn(configs.Where(config => config.Name == name || config.Name == storage));
         return records.FirstOrDefault(record => record.Doubt != VolumeDoubt.None) is { } record
-            ? ProblemOf(record, Subject.Of(service))
+            ? ProblemOf(record.ForAdmins(space), Subject.Of(service))
             : null;
     }
 

@@ -115,9 +115,9 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         else
         {
             var mounts = Spec.Mounts.Where(
-                mount => mount.Type == Wire.Mount.Types.Type.Volume || cluster.HostFolders.Contains(mount.Source));
+                mount => mount.Type == Wire.Mount.Types.Type.Volume || cluster.HostFolders.Contains(host.Resolve(mount.Source)));
             Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(
-                mount.Source.Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
+                host.Resolve(mount.Source).Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
             Become(TaskState.Ready);
         }
     }

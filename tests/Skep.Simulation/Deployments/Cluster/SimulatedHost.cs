@@ -150,12 +150,12 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     public string Resolve(string path) => Links.Keys.FirstOrDefault(link => Docker.MountStorage.IsWithin(path, link)) is { } link
         ? Links[link] + path[link.Length..]
-        : path;
+        : path.TrimEnd('/');
 
     /// <summary>Whether this host has a folder that others may lack. It is among its volumes, by its path.</summary>
     public bool HasFolder(string path) => path.StartsWith('/') && Volumes.ContainsKey(path);
 
-    public bool HasPath(string path) => HasFolder(Resolve(path)) || path == VolumesPath || cluster.HostFolders.Contains(path)
+    public bool HasPath(string path) => HasFolder(Resolve(path)) || path == VolumesPath || cluster.HostFolders.Contains(Resolve(path))
         || (!cluster.DeniesVolumes && Volumes.Keys.Any(volume => path == $"{VolumesPath}/{volume}"));
 
     /// <summary>Engines create a missing volume without a word.</summary>

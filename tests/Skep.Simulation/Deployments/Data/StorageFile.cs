@@ -21,8 +21,15 @@ internal sealed record StorageFile(string Storage)
 
     public int Setting { get; init; }
 
+    public bool IsGlobal { get; init; }
+
+    /// <summary>Another way to write the path of <see cref="Storage"/>; null for the plain one.</summary>
+    public string? Spelling { get; init; }
+
     /// <summary>The service that crashes as soon as it starts; null for none.</summary>
     public string? Broken { get; init; }
+
+    private string Source => Spelling ?? Storage;
 
     public Deployment ToDeployment() => Translation.Of(Project.Parse($$"""
         {
@@ -38,8 +45,11 @@ internal sealed record StorageFile(string Storage)
             "db": {
               "image": "{{ImageOf("db")}}:1", "restart": "always",
               "healthcheck": { "test": ["CMD", "ready"], "interval": "5s", "retries": 3 },
-              "volumes": [{ "type": "{{(Storage[0] == '/' ? "bind" : "volume")}}", "source": "{{Storage}}", "target": "/data" }],
-              "deploy": { "update_config": { "monitor": "2s" }, "placement": { "constraints": ["node.hostname=={{Host}}"] } }
+              "volumes": [{ "type": "{{(Storage[0] == '/' ? "bind" : "volume")}}", "source": "{{Source}}", "target": "/data" }],
+              "deploy": {
+                "mode": "{{(IsGlobal ? "global" : "replicated")}}",
+                "update_config": { "monitor": "2s" }, "placement": { "constraints": ["node.hostname=={{Host}}"] }
+              }
             },
             "web": {
               "image": "{{ImageOf("web")}}:1", "restart": "always", "environment": { "SETTING": "{{Setting}}" },

@@ -11,7 +11,16 @@ internal class StorageMutant : VolumeMutant
     {
         [nameof(RollsBackAnywhere)] = () => new RollsBackAnywhere(),
         ["ForgetsDepartures"] = () => new WithoutLabel(Invariant.CurrentWrites, "volume.left"),
+        ["ForgetsGlobalDepartures"] = () => new WithoutLabel(Invariant.CurrentWrites, "volume.left", (_, cluster) =>
+            cluster.State.Services.Values.Any(service => service.Spec.Global is not null)),
+        ["ForgetsTeamDepartures"] = () => new WithoutLabel(Invariant.CurrentWrites, "volume.left", (request, _) =>
+            request.Permit.Namespace.Length > 0 && request.Body.Contains("_storage-", StringComparison.Ordinal)),
         ["ForgetsOldCopies"] = () => new WithoutLabel(Invariant.CurrentCopy, "volume.old-copies"),
+        ["ForgetsOldCopiesOfTeams"] = () => new WithoutLabel(Invariant.CurrentCopy, "volume.old-copies", (request, _) =>
+            request.Body.Contains(".storage@", StringComparison.Ordinal)),
+        ["ForgetsFormerHosts"] = () => new WithoutLabel(Invariant.CurrentCopy, "volume.old-copies", (request, _) =>
+            !request.Body.Contains("volume.source", StringComparison.Ordinal)),
+        [nameof(TellsSpellingsApart)] = () => new TellsSpellingsApart(),
         ["ForgetsMovedCopies"] = () => new WithoutLabel(Invariant.NoFlag, "volume.moved"),
         ["HidesVolumeDepartures"] = () => new OfDisks(
             Invariant.CurrentWrites, disk => WithoutDepartures(disk, StorageFile.Volumes.Contains)),
@@ -23,6 +32,9 @@ internal class StorageMutant : VolumeMutant
 
     /// <summary>What a rollback abandons, although the user has named nothing.</summary>
     public virtual IReadOnlyList<string> AbandonedByRollback => [];
+
+    /// <summary>Writes the same path in another way.</summary>
+    public virtual string Respell(string path) => $"{path}/";
 
     private static DiskReport WithoutDepartures(DiskReport disk, Func<string, bool> isHidden) => disk with
     {
@@ -40,12 +52,30 @@ internal class StorageMutant : VolumeMutant
         public override IReadOnlyList<string> AbandonedByRollback => [.. StorageFile.All.Except(StorageFile.Volumes)];
     }
 
-    private sealed class WithoutLabel(string breaks, string label) : StorageMutant
+    /// <summary>The other spelling is one that Skep cannot know.</summary>
+    private sealed class TellsSpellingsApart : StorageMutant
+    {
+        private const string Root = "/root-again";
+
+        public override string Breaks => Invariant.CurrentWrites;
+
+        public override string Respell(string path)
+        {
+            foreach (var host in Cluster.Hosts)
+                host.Links[Root] = "";
+            return Root + path;
+        }
+    }
+
+    /// <param name="applies">Null for all requests.</param>
+    private sealed class WithoutLabel(string breaks, string label, Func<ApiRequest, SimulatedCluster, bool>? applies = null) : StorageMutant
     {
         public override string Breaks => breaks;
 
         public override Task<ApiResponse> SendAsync(ApiRequest request, Func<ApiRequest, Task<ApiResponse>> next) =>
-            next(request with { Body = request.Body.Replace(label, "volume.other", StringComparison.Ordinal) });
+            next(applies?.Invoke(request, Cluster) == false
+                ? request
+                : request with { Body = request.Body.Replace(label, "volume.other", StringComparison.Ordinal) });
     }
 
     private sealed class OfDisks(string breaks, Func<DiskReport, DiskReport> change) : StorageMutant

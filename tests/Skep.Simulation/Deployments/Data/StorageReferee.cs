@@ -4,7 +4,7 @@ using Skep.Simulation.Deployments.Volumes;
 namespace Skep.Simulation.Deployments.Data;
 
 /// <summary>Writes through the database of a <see cref="StorageFile"/>, and checks its disk before each write.</summary>
-internal sealed class StorageReferee(VolumeWorld world, Violated violated)
+internal sealed class StorageReferee(VolumeWorld world, string service, Violated violated)
 {
     private readonly SimulatedCluster _cluster = world.Cluster;
     private readonly List<string> _acknowledged = [];
@@ -21,7 +21,7 @@ internal sealed class StorageReferee(VolumeWorld world, Violated violated)
     /// <summary>The storage on which the database runs; null while it does not.</summary>
     public VolumeCopy? Data => Database?.Volumes[0];
 
-    public Container? Database => _cluster.Containers.FindLast(container => container is { IsRunning: true, Service: "app_db" });
+    public Container? Database => _cluster.Containers.FindLast(container => container.IsRunning && container.Service == service);
 
     /// <summary>The user has decided to continue without the acknowledged writes.</summary>
     public void GiveUp() => _acknowledged.Clear();

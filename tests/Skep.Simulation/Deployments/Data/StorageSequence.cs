@@ -7,6 +7,7 @@ using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
 using Skep.Stacks.Engine;
+using Skep.Stacks.Projects;
 using Skep.Stacks.Records;
 using Skep.Volumes;
 using Skep.Volumes.Generations;
@@ -21,13 +22,12 @@ internal sealed class StorageSequence
 {
     private const int Steps = 7;
 
-    private static readonly Permit s_deployer = Permit.Parse($"deployer:{StorageFile.Name}");
-
     private readonly int _seed;
     private readonly Random _random;
     private readonly EventLoop _loop = new();
     private readonly FaultCount _counts = new();
     private readonly StorageMutant _mutant;
+    private readonly StorageSetting _setting;
     private readonly SimulatedCluster _cluster;
     private readonly VolumeWorld _world;
     private readonly StorageReferee _referee;
@@ -40,17 +40,19 @@ internal sealed class StorageSequence
 
     public StorageSequence(int seed, StorageMutant mutant, TextWriter? trace = null)
     {
-        (_seed, _random, _mutant) = (seed, new Random(seed), mutant);
-        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace));
+        (_seed, _random, _mutant, _setting) = (seed, new Random(seed), mutant, StorageSetting.Of(seed));
+        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace), hosts: _setting.HasOwnNodes ? 4 : 3);
         mutant.Attach(_cluster);
         _world = new(_cluster, IsStock, mutant, Violate);
-        _referee = new(_world, Violate);
-        _file = new(Pick(StorageFile.All));
+        _referee = new(_world, _setting.NameOf("db"), Violate);
+        _file = new(Pick(StorageFile.All)) { IsGlobal = _setting.IsGlobal };
     }
 
-    private bool IsStock => _seed % 5 == 4;
+    private bool IsStock => _setting.IsStock;
 
     private bool IsOnVolume => StorageFile.Volumes.Contains(_file.Storage);
+
+    private bool CanMove => IsOnVolume && !_setting.IsGlobal;
 
     private SimulatedHost Home => _cluster.Hosts.Single(host => host.Name == StorageFile.Host);
 
@@ -63,9 +65,7 @@ internal sealed class StorageSequence
     private async Task LiveAsync()
     {
         await _cluster.StartAsync();
-        _cluster.HostFolders.UnionWith(StorageFile.All.Where(storage => storage[0] == '/'));
-        foreach (var storage in StorageFile.Shared)
-            _cluster.SharedVolumes[storage] = new(storage, _cluster.Hosts[0]);
+        await _setting.PrepareAsync(_world);
         _referee.Start();
         Require(await DeployAsync(_file));
         for (var step = 0; step < Steps; step++)
@@ -74,22 +74,21 @@ internal sealed class StorageSequence
             _states.Add((_cluster.SaveState(), _used));
             await StepAsync(step == 0 ? 0 : _random.Next(11));
             await ConfirmAsync();
-            if (_referee.Data?.Name != _file.Storage)
+            if (!RunsOn(_file.Storage))
                 Violate(Invariant.NoFlag, $"the database does not run on {_file.Storage}");
         }
         if (!IsStock)
-            await (IsOnVolume && _random.Next(3) > 0 ? DeleteAfterMoveAsync() : ReturnByDecisionAsync());
+            await (CanMove && _random.Next(3) > 0 ? DeleteAfterMoveAsync() : ReturnByDecisionAsync());
     }
 
     private Task StepAsync(int kind) => kind switch
     {
         0 or 1 => LeaveAsync(),
-        // The explanation of a crash on stock managers does not stay on the simulation's thread.
-        2 or 3 when !IsStock => FailToLeaveAsync(),
+        2 or 3 => FailToLeaveAsync(),
         4 => LeaveKilledAsync(),
         5 or 6 => DeployFormerFileAsync(),
         7 or 8 when !IsStock => RestoreStateAsync(),
-        9 when IsOnVolume => MoveThereAndBackAsync(),
+        9 when CanMove => MoveThereAndBackAsync(),
         _ => RollBackAsync(),
     };
 
@@ -99,7 +98,7 @@ internal sealed class StorageSequence
         var next = _file with { Storage = Pick([.. StorageFile.All.Except([_file.Storage])]), Setting = _file.Setting + 1 };
         _cluster.Trace.Note($"cp -a {_file.Storage} {next.Storage}");
         _referee.ReadOnly = _referee.Data;
-        _world.Disks.Replace(Home.EnsureVolume(next.Storage), _referee.ReadOnly!.Writes);
+        _world.Disks.Replace(Home.EnsureVolume(_setting.OnEngines(next.Storage)), _referee.ReadOnly!.Writes);
         await _loop.Delay(TimeSpan.FromSeconds(5));
         return next;
     }
@@ -107,7 +106,11 @@ internal sealed class StorageSequence
     private async Task FinishLeavingAsync(StorageFile next)
     {
         var byDeployer = IsOnVolume && StorageFile.Volumes.Contains(next.Storage) && !IsStock && _random.Next(2) == 0;
-        Require(await DeployAsync(next, abandoned: _file.Storage, byDeployer));
+        var deployment = await DeployAsync(next, abandoned: _file.Storage, byDeployer);
+        // A namespace cannot see that the user has filled the volume, so a crash there has counted as a failed first start.
+        if (_setting.Namespace.Length > 0 && deployment.Error.Contains("may be half initialised", StringComparison.Ordinal))
+            deployment = await DeployAsync(next, abandoned: $"{_file.Storage} {next.Storage}", byDeployer);
+        Require(deployment);
         (_file, _referee.ReadOnly) = (next, null);
     }
 
@@ -117,14 +120,14 @@ internal sealed class StorageSequence
     {
         var next = await CopyAsync();
         _referee.IsIdle = _random.Next(2) == 0;
-        var target = Home.Volumes[next.Storage];
+        var target = Home.Volumes[_setting.OnEngines(next.Storage)];
         var changed = _world.Disks.StateOf(target).Changed;
         _crashesWhenReady = _random.Next(3) == 0;
         var failed = await DeployAsync(next with { Broken = Pick(["db", "web", "web"]) }, abandoned: _file.Storage);
         (_referee.IsIdle, _crashesWhenReady) = (false, false);
-        if (_world.Disks.StateOf(target).Changed == changed)
+        if (_world.Disks.StateOf(target).Changed == changed && (_setting.CanFindWrites || RunsOn(_file.Storage)))
         {
-            if (_referee.Data?.Name != _file.Storage)
+            if (!RunsOn(_file.Storage))
                 Violate(Invariant.NoFlag, $"{next.Storage} took no write, but the deployment was not undone: {failed.Error}");
             _referee.ReadOnly = null;
             return;
@@ -148,9 +151,9 @@ internal sealed class StorageSequence
     {
         var configs = _cluster.State.Configs.Values.Select(config => config.Spec).ToList();
         var digest = configs.Select(config => config.Annotations.Labels.GetValueOrDefault(LeaseLabels.Release)).Max();
-        foreach (var lease in configs.Where(config => config.Annotations.Name.EndsWith(".lease", StringComparison.Ordinal)))
+        foreach (var lease in configs.Where(config => config.Annotations.Name.Contains(".lease", StringComparison.Ordinal)))
             await _world.Api.SendAsync(new("DELETE", $"/configs/{lease.Annotations.Name}"));
-        await new VolumeProcess(_world, "the leader's undo").RunAsync(async (context, token) =>
+        await new VolumeProcess(_world, "the leader's undo") { Permit = _setting.User }.RunAsync(async (context, token) =>
             context.Report((await new ReleaseRecovery(context.Deploy, StorageFile.Name).RunAsync(digest ?? "", token)).Text));
     }
 
@@ -173,6 +176,8 @@ internal sealed class StorageSequence
     private async Task DeployFormerFileAsync()
     {
         var former = _file with { Storage = Pick(_used) };
+        if (former.Storage != _file.Storage && former.Storage[0] == '/' && _random.Next(2) == 0)
+            former = former with { Spelling = _mutant.Respell(former.Storage) };
         if (_random.Next(3) == 0)
             await RemoveServicesAsync();
         CheckAdvice(await DeployAsync(former, byDeployer: !IsStock && _random.Next(2) == 0));
@@ -204,44 +209,83 @@ internal sealed class StorageSequence
         _referee.IsIdle = true;
         _referee.GiveUp();
         if (first != _file.Storage)
-            Require(await (_random.Next(2) == 0 ? DeployAsync(new(first), abandoned: _file.Storage) : AcceptAsync(first)));
+            Require(await (_random.Next(2) == 0 ? DeployAsync(_file with { Storage = first }, abandoned: _file.Storage) : AcceptAsync(first)));
         await ConfirmAsync();
         await RestoreAsync(state);
-        if (_referee.Data?.Name != first)
+        if (!RunsOn(first))
             Violate(Invariant.NoFlag, $"the database does not run on {first}, which the user has chosen");
     }
 
     private Task<VolumeProcess> AcceptAsync(string source) => StartAsync($"volume confirm {source} --force", async (context, token) =>
     {
         var (volumes, storage) = await new VolumeRecordStore(context.Api).ReadBothKindsAsync(token);
-        var record = volumes.GetValueOrDefault(source) ?? storage[Departure.NameOf(StorageFile.Name, source)];
+        var record = volumes.GetValueOrDefault(_setting.OnEngines(source))
+            ?? storage[_setting.OnEngines(Departure.NameOf(StorageFile.Name, source))];
         await new VolumeConfirmation(context).AcceptAsync(record, token);
     }, permit: null, killedAfter: 0);
 
     private async Task MoveThereAndBackAsync()
     {
-        await VolumeAsync($"move {_file.Storage} h3 --replace", killedAfter: _random.Next(14, 26));
+        var volume = _setting.OnEngines(_file.Storage);
+        await VolumeAsync($"move {volume} h3 --replace", killedAfter: _random.Next(14, 26));
         await _loop.Delay(TimeSpan.FromSeconds(30));
-        Require(await VolumeAsync($"move {_file.Storage} {StorageFile.Host}"));
+        Require(await VolumeAsync($"move {volume} {StorageFile.Host}"));
     }
 
     private async Task DeleteAfterMoveAsync()
     {
-        var volume = _file.Storage;
-        Require(await VolumeAsync($"move {volume} h3 --replace"));
-        await RemoveServicesAsync();
-        Require(await VolumeAsync($"rm {volume}"));
+        var volume = _setting.OnEngines(_file.Storage);
+        var hosts = _cluster.Hosts.SkipWhile(host => host != Home).ToList();
+        foreach (var host in hosts.Skip(1))
+            Require(await VolumeAsync($"move {volume} {host.Name} --replace"));
+        await (_random.Next(2) == 0 ? DeleteAsAdminAsync(volume) : DeleteWhileHomeIsDownAsync());
         _referee.IsDeleted = true;
         await DeployAsync(_file, byDeployer: true);
-        Require(await VolumeAsync($"rm {volume} --node {StorageFile.Host}"));
+        if (_random.Next(3) == 0)
+        {
+            _referee.GiveUp();
+            _referee.IsDeleted = false;
+            await UseOldCopyAsync(volume);
+            return;
+        }
+        // Somebody may have deleted an old copy by hand.
+        if (_random.Next(2) == 0)
+            Home.Volumes.Remove(volume);
+        foreach (var host in hosts.SkipLast(1))
+            await VolumeAsync($"rm {volume} --node {host.Name}");
         Require(await DeployAsync(_file, byDeployer: true));
+    }
+
+    private async Task DeleteAsAdminAsync(string volume)
+    {
+        await RemoveServicesAsync();
+        Require(await VolumeAsync($"rm {volume}"));
+    }
+
+    private async Task DeleteWhileHomeIsDownAsync()
+    {
+        await Home.PowerOffAsync();
+        Require(await StartAsync("down --volumes", async (context, token) =>
+        {
+            var removal = new ProjectRemoval(context.Deploy, StorageFile.Name, engines: null!, context.Timeout);
+            await removal.RunAsync(await removal.PlanAsync(removesVolumes: true, token), token);
+        }, _setting.Deployer, killedAfter: 0));
+        await Home.BootAsync();
+    }
+
+    private async Task UseOldCopyAsync(string volume)
+    {
+        Require(await VolumeAsync($"use {volume} {StorageFile.Host}"));
+        Require(await DeployAsync(_file, byDeployer: true));
+        if (_referee.Data != Home.Volumes[volume])
+            Violate(Invariant.NoFlag, $"the database does not run on the copy of {volume} that the admin has chosen");
     }
 
     private async Task RemoveServicesAsync()
     {
         _cluster.Trace.Note("docker service rm app_web app_db");
-        foreach (var service in (string[])["app_web", "app_db"])
-            await _world.Api.SendAsync(new("DELETE", $"/services/{service}"));
+        foreach (var service in (string[])["web", "db"])
+            await _world.Api.SendAsync(new("DELETE", $"/services/{_setting.NameOf(service)}"));
         await _loop.Delay(TimeSpan.FromSeconds(20));
     }
 
@@ -260,22 +304,21 @@ internal sealed class StorageSequence
     private Task<VolumeProcess> DeployAsync(StorageFile file, string? abandoned = null, bool byDeployer = false, int killedAfter = 0) =>
         RunAsync($"deploy {file} {abandoned} {(byDeployer ? "as a deployer" : "")}", (engine, options, token) =>
         {
-            options = options with
-            {
-                AbandonedVolumes = new[] { abandoned }.OfType<string>().ToHashSet(),
-                Volumes = byDeployer ? null : options.Volumes,
-            };
+            options = options with { AbandonedVolumes = (abandoned?.Split(' ') ?? []).ToHashSet() };
             return engine.DeployAsync(file.ToDeployment(), options, token);
-        }, byDeployer ? s_deployer : Permit.All, killedAfter);
+        }, byDeployer ? _setting.Deployer : null, killedAfter);
 
     private Task<VolumeProcess> VolumeAsync(string command, int killedAfter = 0) => StartAsync(
         $"volume {command}", (context, token) => VolumeCommands.RunAsync($"volume {command}", context, token), null, killedAfter);
 
     private Task<VolumeProcess> RunAsync(
-        string name, Func<DeployEngine, DeployOptions, CancellationToken, Task> command, Permit? permit = null, int killedAfter = 0) =>
-        StartAsync(name, (context, token) =>
-            command(new(context.Deploy), new() { Timeout = context.Timeout, Volumes = new VolumeAccess(context) }, token),
-            permit, killedAfter);
+        string name, Func<DeployEngine, DeployOptions, CancellationToken, Task> command, Permit? permit = null, int killedAfter = 0)
+    {
+        permit ??= _setting.User;
+        return StartAsync(name, (context, token) => command(
+            new(context.Deploy), new() { Timeout = context.Timeout, Volumes = permit == Permit.All ? new VolumeAccess(context) : null },
+            token), permit, killedAfter);
+    }
 
     private async Task<VolumeProcess> StartAsync(
         string name, Func<VolumeContext, CancellationToken, Task> command, Permit? permit, int killedAfter)
@@ -291,6 +334,8 @@ internal sealed class StorageSequence
         _counts.Add($"{name.Split(' ')[0]}: {process.Outcome}".ToLowerInvariant());
         return process;
     }
+
+    private bool RunsOn(string storage) => _referee.Data?.Name == _setting.OnEngines(storage);
 
     private void Require(VolumeProcess process)
     {

@@ -265,16 +265,44 @@ public sealed class VolumeRecordTests
         Start(Specs.Replicated("db", 1, Mounts("data")));
         Start(Specs.Replicated("stack", 1, Mounts("unrecorded")));
         Start(Specs.Replicated("spread", 3, Mounts("cache")));
-        using var saved = new MemoryStream();
-        StateSnapshot.Capture(_cluster.State).WriteTo(saved);
-        saved.Position = 0;
-        using var store = new StateStore();
-        store.Reset(StateSnapshot.Read(saved));
-
-        RestoredRecords.Unconfirm(store, DateTimeOffset.UtcNow, () => "new");
         Assert.Equal(
             [new("data", IsUrgent: true, IsBusy: false), new("unrecorded", IsUrgent: true, IsBusy: false)],
-            store.Read(state => PendingCheck.In(state, new HashSet<string>(), default)).OrderBy(check => check.Volume));
+            ChecksAfterRestore().OrderBy(check => check.Volume));
+    }
+
+    [Theory]
+    [InlineData("global")]
+    [InlineData("one on each node")]
+    public void A_restored_state_doubts_the_per_node_volumes_of_a_project(string kind)
+    {
+        Store("app.release-1", new() { [RecordLabels.Kind] = RecordLabels.Release, [RecordLabels.Project] = "app" });
+        Start(PerNode(kind));
+        Assert.Equal(Departure.NameOf("app", "data"), Assert.Single(ChecksAfterRestore()).Volume);
+    }
+
+    [Theory]
+    [InlineData("global", false)]
+    [InlineData("global", true)]
+    [InlineData("one on each node", false)]
+    public void No_task_starts_on_per_node_volumes_that_were_left(string kind, bool hasNewLeader)
+    {
+        var left = new VolumeRecord(Departure.NameOf("app", "data"), "id", "", "")
+        {
+            Source = "data",
+            Doubt = VolumeDoubt.Left,
+            Left = new("/0", "more", 1),
+        };
+        var record = Store(left.ConfigName, left.ToLabels());
+        var db = Start(PerNode(kind));
+        if (hasNewLeader)
+            _cluster.ChangeLeader();
+        _cluster.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(_cluster.RunningTasksOf(db));
+        Assert.Contains(Why(db), problem => problem.Text.Contains("have left it for more", StringComparison.Ordinal));
+
+        _cluster.Call<Wire.RemoveConfigResponse>(new Wire.RemoveConfigRequest { ConfigId = record });
+        _cluster.Settle();
+        Assert.Equal("h1 h2 h3", _cluster.NodesOf(db));
     }
 
     [Fact]
@@ -294,6 +322,23 @@ public sealed class VolumeRecordTests
     private static Action<Wire.ServiceSpec> Mounts(params string[] volumes) => spec => spec.Task.Container.Mounts.Add(
         volumes.Select((name, index) => new Wire.Mount { Type = Wire.Mount.Types.Type.Volume, Source = name, Target = $"/{index}" }));
 
+    private static Wire.ServiceSpec PerNode(string kind) => (kind == "global"
+        ? Specs.Global("app_db", Mounts("data"))
+        : Specs.Replicated("app_db", 3, Mounts("data") + (spec => spec.Task.Placement = new() { MaxReplicas = 1 })))
+        .Labelled($"{DockerLabels.Stack}=app");
+
+    private IReadOnlyList<PendingCheck> ChecksAfterRestore()
+    {
+        using var saved = new MemoryStream();
+        StateSnapshot.Capture(_cluster.State).WriteTo(saved);
+        saved.Position = 0;
+        using var store = new StateStore();
+        store.Reset(StateSnapshot.Read(saved));
+
+        RestoredRecords.Unconfirm(store, DateTimeOffset.UtcNow, () => "new");
+        return store.Read(state => PendingCheck.In(state, new HashSet<string>(), default));
+    }
+
     private IReadOnlyList<Skep.View.Health.Problem> Why(string service) =>
         _cluster.Picture.Why(service);
 
@@ -308,9 +353,14 @@ public sealed class VolumeRecordTests
     private string Record(string volume, string node, string space = "", bool isHeld = false, VolumeDoubt doubt = default)
     {
         var record = new VolumeRecord(volume, "id", node, node) { IsHeld = isHeld, Doubt = doubt };
+        return Store(Wire.FullName.Of(record.ConfigName, space), record.ToLabels());
+    }
+
+    private string Store(string name, Dictionary<string, string> labels)
+    {
         var spec = new Wire.ConfigSpec
         {
-            Annotations = new() { Name = Wire.FullName.Of(record.ConfigName, space), Labels = { record.ToLabels() } },
+            Annotations = new() { Name = name, Labels = { labels } },
             Data = ByteString.CopyFrom(VolumeRecord.Content),
         };
         if (_cluster.State.Configs.Values.FirstOrDefault(config => config.Spec.Annotations.Name == spec.Annotations.Name) is not { } present)
