@@ -72,7 +72,8 @@ public sealed class LeftStorageTests
         Assert.SkipWhen(VolumeCluster.IsStock, "only Skep managers restore their state, and have namespaces");
         await using var cluster = await VolumeCluster.StartAsync();
         var share = Directory.CreateDirectory($"{cluster.Hosts.Folder}/share").FullName;
-        var (file, state) = ($"{cluster.Hosts.Folder}/compose.yaml", $"{cluster.Hosts.Folder}/state.skep");
+        var file = $"{Directory.CreateDirectory($"{cluster.Hosts.Folder}/project").FullName}/compose.yaml";
+        var state = $"{cluster.Hosts.Folder}/state.skep";
         async Task<CommandResult> AsTeamAsync(Func<Task<CommandResult>> command)
         {
             cluster.Environment["DOCKER_CUSTOM_HEADERS"] = "Skep-Role=developer,Skep-Namespace=team";
