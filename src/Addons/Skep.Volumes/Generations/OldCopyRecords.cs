@@ -17,16 +17,10 @@ internal sealed class OldCopyRecords(VolumeContext context)
         var (volume, others) = (record.Volume, nodes.Where(node => node.Description.Hostname != record.Hostname).ToList());
         await using var leases = new Leases(context.Deploy, "");
         var search = (await new VolumeProbe(context.Deploy, leases).SearchAsync([volume], new() { Nodes = others }, cancellation))[volume];
-        // The record knows of the copies on nodes that cannot answer, such as those of a namespace.
-        bool IsNamed(Types.Node node) =>
-            node.ID == Lineage.Of(record)?.SourceNodeId || record.OtherHosts.Names.Contains(node.Description.Hostname);
+        // The records know of the copies on nodes that cannot answer, such as those of a namespace.
+        var known = record.OtherHosts.Names.Concat((await _store.ReadOldCopiesAsync(volume, cancellation)).Names).ToList();
+        bool IsNamed(Types.Node node) => node.ID == Lineage.Of(record)?.SourceNodeId || known.Contains(node.Description.Hostname);
         var holders = others.Where(node => search.Found.Contains(node.ID) || (IsNamed(node) && !search.Missing.Contains(node.ID)));
         await _store.WriteOldCopiesAsync(volume, default(HostList).With(holders.Select(node => node.Description.Hostname)), cancellation);
     }
-
-    public async Task<HostList> ReadAsync(string volume, CancellationToken cancellation) =>
-        (await _store.ReadBothKindsAsync(cancellation)).Storage.GetValueOrDefault(volume)?.OldCopies ?? default;
-
-    public async Task ForgetAsync(string volume, string hostname, CancellationToken cancellation) =>
-        await _store.WriteOldCopiesAsync(volume, (await ReadAsync(volume, cancellation)).Without(hostname), cancellation);
 }

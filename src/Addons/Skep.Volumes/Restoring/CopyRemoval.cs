@@ -32,8 +32,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State.Name()}. {backups}",
         };
         // A remembered copy blocks deployments until this command has run, even if it was deleted by hand.
-        var oldCopies = new OldCopyRecords(context);
-        var mayBeGone = isCurrent || (await oldCopies.ReadAsync(volume, cancellation)).Names.Contains(name);
+        var store = new VolumeRecordStore(context.Api);
+        var mayBeGone = isCurrent || (await store.ReadOldCopiesAsync(volume, cancellation)).Names.Contains(name);
         if (!isCurrent)
             risk += $". {Describe(await ReadAsync(volume, place, mayBeGone, cancellation), record)}";
         if (!approve($"DELETE  {volume}  on {name}{risk}"))
@@ -48,14 +48,14 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted. See: skep volume ls");
         await context.Helpers.RemoveAsync([volume], locked);
         if (isCurrent)
-            await oldCopies.RememberAsync(record!, map.Nodes, locked);
+            await new OldCopyRecords(context).RememberAsync(record!, map.Nodes, locked);
         await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
         if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !mayBeGone)
             throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
         if (isCurrent)
-            await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
+            await store.WriteAsync(volume, record: null, locked);
         else
-            await oldCopies.ForgetAsync(volume, name, locked);
+            await store.ForgetOldCopyAsync(volume, name, locked);
         await new MoveRecords(context).UpdateAsync(
             [volume], other => other with { Diverged = other.Diverged.Without(name), OldCopies = other.OldCopies.Without(name) });
         return name;
@@ -114,6 +114,7 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             + $"last at {Snapshot.Format(copy.Report.Changed)}. Those changes exist nowhere else",
         { Report.Mark: { } mark } when mark.Lineage == Lineage.Of(record)?.Name =>
             "This copy has not changed since the volume was moved away",
+        _ when record is null => "This copy has not changed since its services stopped using it, and may be the only one",
         _ => $"This copy has not changed since {Snapshot.Format(copy.Report.Changed)}, but a recovery, "
             + "restore or 'skep volume use' has left it behind, so it may have writes that exist nowhere else",
     };

@@ -224,6 +224,7 @@ internal sealed class VolumePlacement
             {
                 Lineage = isAtHome && old?.Doubt == VolumeDoubt.None ? old.Lineage : null,
                 Generation = isAtHome && state == VolumeState.New ? old?.Generation ?? 0 : 0,
+                OldCopies = old?.On(node.Id, node.Hostname).OtherHosts ?? default,
             };
         return new(name, state, node.Hostname)
         {

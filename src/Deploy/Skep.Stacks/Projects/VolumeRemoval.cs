@@ -45,8 +45,8 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
     private async Task DropRecordAsync(ProjectVolume volume, ClusterFacts cluster, CancellationToken cancellation)
     {
         var (store, record) = (new VolumeRecordStore(context.Api, context.NewId), cluster.VolumeRecords.GetValueOrDefault(volume.Name));
-        var known = (record ?? cluster.StorageRecords.GetValueOrDefault(volume.Name))?.OtherHosts.Names ?? [];
-        await store.WriteOldCopiesAsync(volume.Name, default(HostList).With(known.Intersect(volume.Unasked)), cancellation);
+        var known = (await store.ReadOldCopiesAsync(volume.Name, cancellation)).With(record?.OtherHosts.Names ?? []);
+        await store.WriteOldCopiesAsync(volume.Name, known.Without(known.Names.Except(volume.Unasked)), cancellation);
         if (record is not null)
             await store.WriteAsync(volume.Name, record: null, cancellation);
     }

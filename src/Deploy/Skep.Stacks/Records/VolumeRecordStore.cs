@@ -41,7 +41,16 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
             await api.Configs.EnsureDeletedAsync(config.ID, cancellation);
     }
 
-    /// <summary>Stores which hosts still have a volume whose current copy is deleted.</summary>
+    /// <summary>The hosts that still had a volume when its current copy was deleted. A new volume of that name changes nothing.</summary>
+    public async Task<HostList> ReadOldCopiesAsync(string volume, CancellationToken cancellation) =>
+        VolumeRecord.Parse((await FindAsync(volume, RecordLabels.Storage, cancellation)).Present?.Spec.Labels)?.OldCopies ?? default;
+
+    public async Task ForgetOldCopyAsync(string volume, string hostname, CancellationToken cancellation)
+    {
+        if (await ReadOldCopiesAsync(volume, cancellation) is var hosts && hosts.Names.Contains(hostname))
+            await WriteOldCopiesAsync(volume, hosts.Without(hostname), cancellation);
+    }
+
     public Task WriteOldCopiesAsync(string volume, HostList hosts, CancellationToken cancellation) => hosts.Text is null
         ? DeleteStorageAsync(volume, cancellation)
         : WriteAsync(volume, new(volume, "", "", "") { Source = volume, OldCopies = hosts }, cancellation);
@@ -66,9 +75,8 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
         var labels = (record with { Volume = recorded, Id = id }).ToLabels();
         if (await RecordConfigs.TryWriteAsync(api, present, name, labels, VolumeRecord.Content.ToArray(), cancellation) is null)
             throw new CommandException($"another command has just changed the record of the volume {volume}. Try again");
-        // The volume has a current copy again, so its old copies are no longer the only ones.
-        if (present is null && record.Source is null)
-            await DeleteStorageAsync(volume, cancellation);
+        if (record.Source is null && VolumeRecord.Parse(present?.Spec.Labels)?.Hostname != record.Hostname)
+            await ForgetOldCopyAsync(volume, record.Hostname, cancellation);
     }
 
     /// <summary>An admin records a namespace's volume in that namespace, because its deployments see no other record.</summary>
