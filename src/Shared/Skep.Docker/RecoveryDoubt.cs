@@ -20,6 +20,7 @@ public enum RecoveryDoubt
     Migration,
     ReplacedData,
     NewImage,
+    NewStorage,
 
     /// <summary>Somebody has changed the project in a way that a rollback would overwrite or collide with.</summary>
     ChangedSince,
@@ -46,6 +47,7 @@ public static class RecoveryDoubts
         RecoveryDoubt.Migration => "a job of it has started, and may have changed data",
         RecoveryDoubt.ReplacedData => "a volume's data was replaced or moved",
         RecoveryDoubt.NewImage => "a new image has started on a volume, and may have changed its data",
+        RecoveryDoubt.NewStorage => "a service has started on other storage, and may have written there",
         RecoveryDoubt.ChangedSince => "somebody has changed its services since",
         RecoveryDoubt.NotAllowed => "the command's credential is not allowed to do that",
         _ => "its one attempt has failed",

@@ -22,6 +22,9 @@ public enum VolumeDoubt
 /// <param name="Choices">Each with its purpose, such as "to restore the newest backup".</param>
 public sealed record DoubtText(string Problem, IReadOnlyList<(string Purpose, string Command)> Choices)
 {
+    /// <summary>The one choice that needs no admin.</summary>
+    public const string Deploy = "skep deploy";
+
     /// <returns>Null if the record is not in doubt.</returns>
     public static DoubtText? Of(VolumeRecord record)
     {
@@ -35,7 +38,7 @@ public sealed record DoubtText(string Problem, IReadOnlyList<(string Purpose, st
             VolumeDoubt.None => null,
             VolumeDoubt.Left when record.Left is { } left => new(
                 $"{source} lacks later writes, because its services have left it for {left.Successor} since the cluster's state was saved",
-                [($"to continue on {left.Successor}, run with the current Compose file", "skep deploy"), stay]),
+                [($"to continue on {left.Successor}, run with the current Compose file", Deploy), stay]),
             VolumeDoubt.Unconfirmed when record.Source is not null => new(
                 $"services may have left {source} since the cluster's state was saved, and the nodes have not been asked yet",
                 [("to ask the nodes, if this lasts more than two minutes", $"skep volume confirm {volume}"), stay]),
@@ -45,6 +48,14 @@ public sealed record DoubtText(string Problem, IReadOnlyList<(string Purpose, st
             VolumeDoubt.Disputed => new(
                 $"{volume} is recorded on {host}, but its copy on {string.Join(", ", record.Diverged.Names)} was written to later",
                 [.. others, accept]),
+            _ when record.IsMissing => new(
+                $"{volume} is recorded on {host}, but is missing or empty there",
+                [
+                    .. others, ("to restore the newest backup, if there is one", $"skep volume restore {volume}"),
+                    .. record.OldCopies.Without(record.Diverged.Names).Names
+                        .Select(old => ($"to use the old copy on {old}, if that is still there", $"skep volume use {volume} {old}")),
+                    ("to start with an empty volume", accept.Item2),
+                ]),
             _ => new(
                 $"{volume} on {host} is older than its last backup, move or restore, so it lacks later writes",
                 [.. others, ("to restore the newest backup", $"skep volume restore {volume}"), accept]),

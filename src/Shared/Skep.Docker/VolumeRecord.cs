@@ -21,6 +21,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string StampedLabel = $"{VolumeLabel}.stamped";
     private const string ReplacedLabel = $"{VolumeLabel}.replaced";
     private const string DoubtLabel = $"{VolumeLabel}.doubt";
+    private const string MissingLabel = $"{VolumeLabel}.missing";
     private const string UncheckedLabel = $"{VolumeLabel}.unchecked";
     private const string DivergedLabel = $"{VolumeLabel}.diverged";
     private const string SourceLabel = $"{VolumeLabel}.source";
@@ -66,6 +67,9 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     public long Replaced { get; init; }
 
     public VolumeDoubt Doubt { get; init; }
+
+    /// <summary>Whether the copy is outdated because its node has no data of the volume at all.</summary>
+    public bool IsMissing { get => field && Doubt == VolumeDoubt.Outdated; init; }
 
     /// <summary>Hosts that may have another copy, and have not been asked yet.</summary>
     public HostList Unchecked { get; init; }
@@ -114,6 +118,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
                 IsStamped = labels.ContainsKey(StampedLabel),
                 Replaced = NumberIn(labels, ReplacedLabel) ?? 0,
                 Doubt = Enum.TryParse<VolumeDoubt>(labels.GetValueOrDefault(DoubtLabel), out var doubt) ? doubt : default,
+                IsMissing = labels.ContainsKey(MissingLabel),
                 Unchecked = new(labels.GetValueOrDefault(UncheckedLabel)),
                 Diverged = new(labels.GetValueOrDefault(DivergedLabel)),
                 Source = labels.TryGetValue(SourceLabel, out var source) ? string.Concat(source.Where(c => !char.IsControl(c))) : null,
@@ -195,6 +200,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             labels[StampedLabel] = "true";
         if (Replaced > 0)
             labels[ReplacedLabel] = Replaced.ToString(CultureInfo.InvariantCulture);
+        if (IsMissing)
+            labels[MissingLabel] = "true";
         if (Unchecked.Text is not null)
             labels[UncheckedLabel] = Unchecked.Text;
         if (Diverged.Text is not null)

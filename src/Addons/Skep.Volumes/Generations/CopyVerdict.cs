@@ -24,7 +24,8 @@ internal static class CopyVerdict
         if (own is null)
             return record;
         record = own.Judge(record with { NodeId = own.Node.ID, Doubt = VolumeDoubt.None });
-        return NoteOthers(isTrusted || record.Doubt != VolumeDoubt.None ? record : ByContent(record, own, others), others);
+        record = isTrusted || record.Doubt != VolumeDoubt.None ? record : ByContent(record, own, others);
+        return NoteOthers(record with { IsMissing = record.Doubt == VolumeDoubt.Outdated && !own.HasData }, others);
     }
 
     /// <summary>

@@ -46,6 +46,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
             project, target.Number, options with { IsDryRun = true, Replacement = preview }, cancellation);
         foreach (var line in restores.SelectMany(restore => restore.Lines(context.Now)).Distinct())
             context.Report(line);
+        if (KeptMigration(target, history, replaced) is { } warning)
+            context.Report($"warning: {warning}");
         foreach (var step in plan.Services.Where(step => step is { RestartsTasks: true, Present.Spec.Mode.Global: not null }))
             context.Report($"warning: the global service {step.Name} is not stopped, so its present version may use the restored data");
         if (options.IsDryRun)
@@ -92,6 +94,17 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         {
             Accepts = snapshot => snapshot.Tags.Release is not { } tag || tag.Project != release.Project || IsEarlier(snapshot, tag),
         };
+    }
+
+    /// <returns>Null unless the user has left out a volume on which a later release's migration may have run.</returns>
+    private string? KeptMigration(Release target, ReleaseHistory history, HashSet<string> replaced)
+    {
+        var kept = (target.Content?.Services ?? []).SelectMany(service => service.Spec.TaskTemplate.WrittenSources())
+            .Where(source => Volumes.Count > 0 && !source.StartsWith('/') && !replaced.Contains(source)).Distinct().ToList();
+        return kept.Count > 0 && Migration.Of(history, restored: null).Find(one => one.Release > history.OriginOf(target)) is { } later
+            ? $"whatever the migration {later.Job} of release {later.Release} has changed in {string.Join(", ", kept)} stays, "
+                + $"and release {target.Number} may not work with that"
+            : null;
     }
 
     private static RestorePlan WithMigrationWarnings(RestorePlan plan, int release) => plan with

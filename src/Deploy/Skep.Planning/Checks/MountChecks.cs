@@ -42,12 +42,13 @@ internal static class MountChecks
             yield break;
         var place = $"services.{step.Wanted.Key}.volumes";
         var binds = DataMounts.Of(former.TaskTemplate, former)
-            .Where(old => old.Type == "bind" && !options.AbandonedVolumes.Contains(old.Source));
+            .Where(old => old.Type == "bind" && !options.AbandonedVolumes.Contains(Departure.StorageOf(old.Source)));
         foreach (var old in binds)
         {
             var mount = DataMounts.Of(step.Spec.TaskTemplate, step.Spec).FirstOrDefault(mount => mount.Target == old.Target);
             var volume = plan.Volumes.FirstOrDefault(volume => volume.Name == mount?.Source);
-            if (mount is null || mount.Source == old.Source || volume?.State == VolumeState.Existing)
+            if (mount is null || Departure.StorageOf(mount.Source) == Departure.StorageOf(old.Source)
+                || volume?.State == VolumeState.Existing)
                 continue;
             var node = cluster.FindNode(former.PinnedNode())?.Description.Hostname ?? "its node";
             var change = $"{old.Target} would be {(mount.Source.Length > 0 ? mount.Source : "empty")} instead of {old.Source}, "

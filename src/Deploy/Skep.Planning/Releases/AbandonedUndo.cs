@@ -40,7 +40,8 @@ public sealed record AbandonedUndo
         var before = Before(release, undone, cluster);
         foreach (var change in applied.Select(one => one.Change))
         {
-            var doubt = HasNewImageStarted(change, journal, cluster) ? RecoveryDoubt.NewImage
+            var doubt = HasNewImageStarted(change, journal, cluster)
+                ? (ChangesStorage(change) ? RecoveryDoubt.NewStorage : RecoveryDoubt.NewImage)
                 : !undone.Contains(change) ? RecoveryDoubt.None
                 : HasOtherData(change, journal, cluster) ? RecoveryDoubt.ReplacedData
                 : left.Exists(service => Collides(change, service.Spec)) ? RecoveryDoubt.ChangedSince
@@ -106,6 +107,10 @@ public sealed record AbandonedUndo
         return !wanted.TaskTemplate.WrittenSources().All(RanOn) && cluster.Tasks[present.ID].Any(task =>
             task.Spec.ContainerSpec?.Image == wanted.Image() && (task.HasStarted() || task.Status.State == TaskState.Shutdown));
     }
+
+    private static bool ChangesStorage(ServiceChange change) =>
+        change is { Former.TaskTemplate: var former, Wanted.TaskTemplate: var wanted }
+        && !former.WrittenSources().All(wanted.Uses) && !wanted.WrittenSources().All(former.Uses);
 
     /// <summary>Whether a volume of the former spec is no longer the one that it ran on.</summary>
     private static bool HasOtherData(ServiceChange change, ReleaseJournal journal, ClusterFacts cluster) =>

@@ -47,9 +47,13 @@ public static class FolderRules
         select Describe(folder, service, SavedFolder.Clean(path))).FirstOrDefault();
 
     /// <summary>A user may abandon a saved folder by its path or by its volume name.</summary>
-    public static IReadOnlySet<string> WithNames(IReadOnlySet<string> abandoned, Deployment deployment) => deployment.Services
-        .SelectMany(service => SavedFolder.AllOf(service.Spec), (_, folder) => new[] { folder.Path, folder.Volume })
-        .Where(abandoned.Overlaps).SelectMany(names => names).Concat(abandoned).ToHashSet();
+    public static IReadOnlySet<string> WithNames(IReadOnlySet<string> abandoned, Deployment deployment)
+    {
+        var named = abandoned.Concat(abandoned.Select(Departure.StorageOf)).ToHashSet();
+        return deployment.Services
+            .SelectMany(service => SavedFolder.AllOf(service.Spec), (_, folder) => new[] { folder.Path, folder.Volume })
+            .Where(named.Overlaps).SelectMany(names => names).Concat(named).ToHashSet();
+    }
 
     /// <summary>Gives the spec of a rollback the choice that is deployed now, for each path that is still mounted.</summary>
     internal static void KeepChoice(ServiceSpec spec, IReadOnlyList<ServiceSpec> present)

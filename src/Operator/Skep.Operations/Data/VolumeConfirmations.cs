@@ -41,7 +41,8 @@ public static class VolumeConfirmations
 
     private static string PlaceOf(VolumeRecord record) => record.Hostname.Length > 0 ? $"on {record.Hostname}" : "on all nodes";
 
-    private static string AcceptanceOf(VolumeRecord record) => $"accept  {record.Source ?? record.Volume}  as it is {PlaceOf(record)}, "
+    private static string AcceptanceOf(VolumeRecord record) => $"accept  {record.Source ?? record.Volume}  "
+        + $"{(record.IsMissing ? "as an EMPTY volume" : "as it is")} {PlaceOf(record)}, "
         + "without any writes that only another copy or a backup has. Nothing is deleted";
 
     private static void Record(VolumeSession session, Confirmed result)

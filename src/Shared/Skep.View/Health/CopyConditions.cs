@@ -49,12 +49,14 @@ internal static class CopyConditions
         var doubt = DoubtText.Of(record);
         var failed = DoubtText.OfFirstStart(record);
         var text = doubt ?? failed ?? Divergence(record);
-        var remedy = text.Choices.Select(choice => Remedy.Of($"{choice.Purpose}, {Run.AsAdmin(choice.Command)}"))
+        var remedy = text.Choices.Select(choice => Remedy.Of($"{choice.Purpose}, {CommandOf(choice.Command)}"))
             .Aggregate((first, second) => $"{first}; {second}");
         return doubt is null
             ? new(failed is null ? s_diverged : s_halfInitialised, Severity.Warning, subject, $"{text.Problem}.", remedy)
             : new(s_inDoubt, Severity.Critical, subject, $"{text.Problem}. No new task starts on this volume.", remedy);
     }
+
+    private static RemedyCommand CommandOf(string line) => line == DoubtText.Deploy ? Run.AsDeveloper(line) : Run.AsAdmin(line);
 
     private static DoubtText Divergence(VolumeRecord record)
     {

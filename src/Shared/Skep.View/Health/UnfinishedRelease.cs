@@ -39,6 +39,8 @@ internal static class UnfinishedRelease
         {
             RecoveryDoubt.FirstDeployment or RecoveryDoubt.Takeover =>
                 Remedy.Of($"{deploy} finishes it; or {Run.AsDeveloper($"skep down -p {project}").In(suffix)} removes it"),
+            RecoveryDoubt.NewStorage =>
+                Remedy.Of($"{deploy} finishes it. A rollback would leave those writes behind, and says how to confirm that"),
             RecoveryDoubt.Migration or RecoveryDoubt.NewImage or RecoveryDoubt.ReplacedData => Remedy.Of(
                 $"{deploy} finishes it{Remedy.If(!restore.IsEmpty, $"; or {restore}, which may not suit the data as it is now")}"),
             _ => Remedy.Of($"{Remedy.If(!restore.IsEmpty, $"{restore}; or ")}deploy again"),

@@ -21,6 +21,9 @@ internal sealed record StorageFile(string Storage)
 
     public int Setting { get; init; }
 
+    /// <summary>The host that the database's constraint names.</summary>
+    public string Node { get; init; } = Host;
+
     public bool IsGlobal { get; init; }
 
     /// <summary>Another way to write the path of <see cref="Storage"/>; null for the plain one.</summary>
@@ -48,7 +51,7 @@ internal sealed record StorageFile(string Storage)
               "volumes": [{ "type": "{{(Storage[0] == '/' ? "bind" : "volume")}}", "source": "{{Source}}", "target": "/data" }],
               "deploy": {
                 "mode": "{{(IsGlobal ? "global" : "replicated")}}",
-                "update_config": { "monitor": "2s" }, "placement": { "constraints": ["node.hostname=={{Host}}"] }
+                "update_config": { "monitor": "2s" }, "placement": { "constraints": ["node.hostname=={{Node}}"] }
               }
             },
             "web": {

@@ -154,7 +154,12 @@ internal sealed class StorageSequence
         foreach (var lease in configs.Where(config => config.Annotations.Name.Contains(".lease", StringComparison.Ordinal)))
             await _world.Api.SendAsync(new("DELETE", $"/configs/{lease.Annotations.Name}"));
         await new VolumeProcess(_world, "the leader's undo") { Permit = _setting.User }.RunAsync(async (context, token) =>
-            context.Report((await new ReleaseRecovery(context.Deploy, StorageFile.Name).RunAsync(digest ?? "", token)).Text));
+        {
+            var outcome = (await new ReleaseRecovery(context.Deploy, StorageFile.Name).RunAsync(digest ?? "", token)).Text;
+            context.Report(outcome);
+            if (outcome.Contains(RecoveryDoubt.NewImage.Reason(), StringComparison.Ordinal))
+                Violate(Invariant.SafeAdvice, $"only the storage has changed, but the leader says: {outcome}");
+        });
     }
 
     private async Task RollBackAsync()
@@ -265,13 +270,22 @@ internal sealed class StorageSequence
     private async Task DeleteWhileHomeIsDownAsync()
     {
         await Home.PowerOffAsync();
-        Require(await StartAsync("down --volumes", async (context, token) =>
+        await RemoveWithVolumesAsync();
+        // A new volume of the same name comes and goes meanwhile, unless another old copy is in its way.
+        if (_random.Next(2) == 0)
         {
-            var removal = new ProjectRemoval(context.Deploy, StorageFile.Name, engines: null!, context.Timeout);
-            await removal.RunAsync(await removal.PlanAsync(removesVolumes: true, token), token);
-        }, _setting.Deployer, killedAfter: 0));
+            _referee.IsDeleted = true;
+            await DeployAsync(_file with { Node = _cluster.Hosts[^1].Name }, byDeployer: true);
+            await RemoveWithVolumesAsync();
+        }
         await Home.BootAsync();
     }
+
+    private async Task RemoveWithVolumesAsync() => Require(await StartAsync("down --volumes", async (context, token) =>
+    {
+        var removal = new ProjectRemoval(context.Deploy, StorageFile.Name, engines: null!, context.Timeout);
+        await removal.RunAsync(await removal.PlanAsync(removesVolumes: true, token), token);
+    }, _setting.Deployer, killedAfter: 0));
 
     private async Task UseOldCopyAsync(string volume)
     {

@@ -144,11 +144,14 @@ internal sealed class OwnerSequence
     private async Task RollBackUploadsAsync()
     {
         await BackUpAsync();
-        await DeployAsync(_owner with { Setting = _owner.Setting + 1 });
+        var migrates = _random.Next(2) == 0;
+        await DeployAsync(_owner with { Setting = _owner.Setting + 1, Schema = _owner.Schema + (migrates ? 1 : 0) });
         var (data, write) = (Database!.Volumes[0], Write(Database.Volumes[0]));
         await MustAsync($"rollback own {OwnerFile.Uploads}");
         if (!data.Writes.Contains(write))
             Violate(Invariant.OwnData, $"a rollback of {OwnerFile.Uploads} has replaced {Data}");
+        if (migrates && !Says($"has changed in {Data}"))
+            Violate(Invariant.TrueSnapshot, $"{Data} keeps schema {_owner.Schema} without a warning");
         await MustAsync("deploy own");
     }
 

@@ -47,6 +47,18 @@ public sealed class CopyVerdictTests
     }
 
     [Fact]
+    public void A_volume_that_was_deleted_is_not_called_a_copy()
+    {
+        var record = s_restored with { IsStamped = true, OldCopies = new("w2") };
+        var verdict = CopyVerdict.Of(record, [Stamped(Copy("w1"), 10, "w1") with { Report = null }], _ => false);
+        var text = DoubtText.Of(VolumeRecord.Parse(verdict.ToLabels())!)!;
+        Assert.Equal("data is recorded on w1, but is missing or empty there", text.Problem);
+        Assert.Equal(["skep volume restore data", "skep volume use data w2"], text.Choices.SkipLast(1).Select(choice => choice.Command));
+        Assert.Equal(("to start with an empty volume", "skep volume confirm data --force"), text.Choices[^1]);
+        Assert.False(CopyVerdict.Of(record, [Stamped(Copy("w1"), 9, "w1")], _ => false).IsMissing);
+    }
+
+    [Fact]
     public void A_node_that_returns_never_takes_the_services_from_a_trusted_copy()
     {
         var verdict = CopyVerdict.Of(s_trusted with { Unchecked = new("w2") }, [Copy("w1"), Stamped(Copy("w2"), 11, "w2")], _ => false);

@@ -162,6 +162,8 @@ public sealed class SavedFolderTests : PlanFixture
         static WantedService On(string path) => With(Mounting("db", path), spec => spec.Mounts()[0].Target = "/data");
         Deploy(On(first));
         Assert.Empty(Plan(On(second)).StorageChanges);
+        Assert.DoesNotContain(Plan(On(second)).Findings, note => note.Text.Contains("instead of", StringComparison.Ordinal));
+        Assert.Contains("/srv/x", Skep.Planning.Volumes.FolderRules.WithNames(new HashSet<string> { second }, Plan(On(second)).Release));
 
         var leaving = Plan(On("/srv/y"));
         Assert.Equal(Departure.NameOf("shop", second), Assert.Single(leaving.Departures).Record.Volume);
