@@ -213,8 +213,9 @@ internal sealed class StorageSequence
         await RestoreAsync(state);
         _referee.IsIdle = true;
         _referee.GiveUp();
+        var former = _file with { Storage = first };
         if (first != _file.Storage)
-            Require(await (_random.Next(2) == 0 ? DeployAsync(_file with { Storage = first }, abandoned: _file.Storage) : AcceptAsync(first)));
+            Require(await (_random.Next(2) == 0 ? DeployAsync(former, abandoned: _file.Storage) : AcceptAsync(first)));
         await ConfirmAsync();
         await RestoreAsync(state);
         if (!RunsOn(first))
