@@ -19,7 +19,7 @@ internal sealed record StoredBlob(string File, bool IsPacked)
 internal sealed class StoreFiles
 {
     /// <summary>A blob that no image names may belong to one that is still being pushed.</summary>
-    private static readonly TimeSpan UnusedLife = TimeSpan.FromHours(1);
+    public static readonly TimeSpan UnusedLife = TimeSpan.FromHours(1);
 
     /// <summary>So long a removal is remembered for stores that were away.</summary>
     private static readonly TimeSpan RemovalLife = TimeSpan.FromDays(30);

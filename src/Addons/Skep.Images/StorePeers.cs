@@ -28,7 +28,8 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
     };
 
     /// <summary>Copies what is missing, now and again, until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <param name="swept">Called after each cleanup.</param>
+    public async Task RunAsync(Action swept, CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(Pause);
         do
@@ -37,6 +38,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
             {
                 await CopyMissingAsync(cancellation);
                 files.Sweep();
+                swept();
             }
             catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
             {
@@ -125,6 +127,29 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
             }
         }
         return null;
+    }
+
+    /// <summary>Whether another store knows a blob as a limited user's. The requests of one push may reach several.</summary>
+    public async Task<bool> IsInScopeAsync(string scope, string digest, CancellationToken cancellation)
+    {
+        foreach (var peer in await find(cancellation))
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            limit.CancelAfter(RecordsLimit);
+            using var request = new HttpRequestMessage(HttpMethod.Head, new Uri(peer, $"/v2/any/blobs/{digest}"));
+            request.Headers.Add(Docker.BuiltInRegistry.ScopeHeader, scope);
+            try
+            {
+                using var answer = await _client.SendAsync(request, limit.Token);
+                if (answer.IsSuccessStatusCode)
+                    return true;
+            }
+            catch (Exception e) when (IsFailure(e, cancellation))
+            {
+                Tell($"cannot ask the replica {peer} for {digest}; trying any other replicas: {e.Message}");
+            }
+        }
+        return false;
     }
 
     /// <summary>Lets the others copy what is new here.</summary>

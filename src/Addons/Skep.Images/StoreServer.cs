@@ -24,6 +24,7 @@ public sealed class StoreServer : IAsyncDisposable
     private readonly StoreKey _key;
     private readonly StoreFiles _files;
     private readonly StorePeers _peers;
+    private readonly RepositoryIndex _index;
     private readonly WebApplication _app;
 
     /// <param name="folder">Where the images are kept.</param>
@@ -33,6 +34,7 @@ public sealed class StoreServer : IAsyncDisposable
         _key = key;
         _files = new StoreFiles(folder);
         _peers = new StorePeers(peers, key, _files);
+        _index = new RepositoryIndex(_files);
         _app = WebServer.CreateBuilder(TimeSpan.FromSeconds(1), kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MostConnections;
@@ -52,7 +54,7 @@ public sealed class StoreServer : IAsyncDisposable
             await _peers.CatchUpAsync(cancellation);
         _files.MarkComplete();
         await _app.StartAsync(cancellation);
-        await _peers.RunAsync(cancellation);
+        await _peers.RunAsync(swept: _index.Trim, cancellation);
     }
 
     public async ValueTask DisposeAsync()
@@ -111,10 +113,12 @@ public sealed class StoreServer : IAsyncDisposable
             case ["v2", .. var name, "blobs", "uploads"] when HttpMethods.IsPost(request.Method) && IsName(name) && request.Query["digest"].ToString() is var digest && Manifest.IsDigest(digest):
                 http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = LargestBlob;
                 await _files.SaveAsync(digest, request.Body, isPacked: request.Headers.ContentEncoding == "gzip", cancellation);
+                if (ScopeOf(request) is { } scope)
+                    _index.NoteUpload(scope, digest);
                 response.StatusCode = StatusCodes.Status201Created;
                 return;
             case ["v2", .. var name, "blobs", var digest] when isRead && IsName(name) && Manifest.IsDigest(digest):
-                await SendBlobAsync(http, digest, cancellation);
+                await SendBlobAsync(http, string.Join('/', name), digest, cancellation);
                 return;
             case ["v2", .. var name, "manifests", var wanted] when isRead && IsName(name):
                 await SendManifestAsync(http, string.Join('/', name), wanted, cancellation);
@@ -138,15 +142,11 @@ public sealed class StoreServer : IAsyncDisposable
 
     private async Task SendManifestAsync(HttpContext http, string name, string wanted, CancellationToken cancellation)
     {
-        var isDigest = Manifest.IsDigest(wanted);
-        var digest = isDigest ? wanted : _files.Find(name, wanted)?.Digest;
-        if (digest is null || _files.Find(digest) is null)
-        {
-            if (!http.Request.Headers.ContainsKey(StorePeers.Header))
-                await (isDigest ? (Task)_peers.FetchAsync(wanted, cancellation) : _peers.CopyMissingAsync(cancellation));
-            digest ??= _files.Find(name, wanted)?.Digest;
-        }
-        if (digest is null || _files.FindManifest(digest) is not { } manifest)
+        string? Find() => !Manifest.IsDigest(wanted) ? _files.Find(name, wanted)?.Digest : _index.HasManifest(name, wanted) ? wanted : null;
+        if (Find() is null && !IsPeer(http.Request))
+            await _peers.CopyMissingAsync(cancellation);
+        if (Find() is not { } digest || await FindBlobAsync(http.Request, digest, cancellation) is null
+            || _files.FindManifest(digest) is not { } manifest)
         {
             await RefuseAsync(http.Response, StatusCodes.Status404NotFound, "MANIFEST_UNKNOWN",
                 $"there is no image {name}{(ImageRecord.IsTag(wanted) ? ':' : '@')}{wanted}");
@@ -156,11 +156,46 @@ public sealed class StoreServer : IAsyncDisposable
         await WriteAsync(http.Response, manifest.Type, manifest.Content, http.Request);
     }
 
-    private async Task SendBlobAsync(HttpContext http, string digest, CancellationToken cancellation)
+    private static string? ScopeOf(HttpRequest request) => request.Headers[Docker.BuiltInRegistry.ScopeHeader];
+
+    private static bool IsPeer(HttpRequest request) => request.Headers.ContainsKey(StorePeers.Header);
+
+    private async Task<StoredBlob?> FindBlobAsync(HttpRequest request, string digest, CancellationToken cancellation) =>
+        _files.Find(digest) ?? (IsPeer(request) ? null : await _peers.FetchAsync(digest, cancellation));
+
+    /// <summary>Admins and replicas share all blobs. A limited user has those of its repositories, and an engine those of one.</summary>
+    private async Task<bool> MayUseAsync(HttpRequest request, string name, string digest, CancellationToken cancellation)
+    {
+        if (ScopeOf(request) is { } scope)
+            return _index.IsInScope(scope, digest) || (!IsPeer(request) && await _peers.IsInScopeAsync(scope, digest, cancellation));
+        if (_key.AccessOf(request.Headers.Authorization) == StoreAccess.Write || _index.HasBlob(name, digest))
+            return true;
+        await _peers.CopyMissingAsync(cancellation);
+        return _index.HasBlob(name, digest);
+    }
+
+    /// <returns>A part of the image, or of an index's images, that is not here for this sender; null if all are.</returns>
+    private async Task<string?> FindMissingAsync(HttpRequest request, string name, Manifest root, CancellationToken cancellation)
+    {
+        var images = new HashSet<string>();
+        for (var unread = new Stack<Manifest>([root]); unread.TryPop(out var manifest);)
+        {
+            foreach (var part in manifest.Needs)
+            {
+                if (!Manifest.IsDigest(part) || !await MayUseAsync(request, name, part, cancellation)
+                    || await FindBlobAsync(request, part, cancellation) is null)
+                    return part;
+                if (manifest.IsIndex && images.Add(part) && _files.FindManifest(part) is { } image)
+                    unread.Push(image);
+            }
+        }
+        return null;
+    }
+
+    private async Task SendBlobAsync(HttpContext http, string name, string digest, CancellationToken cancellation)
     {
         var (request, response) = (http.Request, http.Response);
-        var blob = _files.Find(digest) ?? (request.Headers.ContainsKey(StorePeers.Header) ? null : await _peers.FetchAsync(digest, cancellation));
-        if (blob is null)
+        if (!await MayUseAsync(request, name, digest, cancellation) || await FindBlobAsync(request, digest, cancellation) is not { } blob)
         {
             await RefuseAsync(response, StatusCodes.Status404NotFound, "BLOB_UNKNOWN", $"there is no {digest}");
             return;
@@ -240,10 +275,8 @@ public sealed class StoreServer : IAsyncDisposable
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body, cancellation);
         var manifest = new Manifest(body.ToArray());
-        foreach (var part in manifest.Needs)
+        if (await FindMissingAsync(http.Request, name, manifest, cancellation) is { } part)
         {
-            if (Manifest.IsDigest(part) && (_files.Find(part) ?? await _peers.FetchAsync(part, cancellation)) is not null)
-                continue;
             await RefuseAsync(http.Response, StatusCodes.Status404NotFound, "MANIFEST_BLOB_UNKNOWN",
                 $"{part} has not been uploaded yet");
             return;

@@ -21,6 +21,9 @@ public static class BuiltInRegistry
     public const string User = "skep";
 
     /// <summary>The purposes of its two passwords.</summary>
+    /// <summary>A manager adds it to a limited user's requests: how the names of that user's repositories begin.</summary>
+    public const string ScopeHeader = "Skep-Scope";
+
     public const string Reading = "read", Writing = "write";
 
     /// <summary>Says how many replicas have a pushed image, and how many there are.</summary>

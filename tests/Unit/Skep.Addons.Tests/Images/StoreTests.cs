@@ -71,6 +71,73 @@ public sealed class StoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_engine_gets_a_digest_only_from_a_repository_that_has_it()
+    {
+        using var client = Client();
+        var theirs = await PushAsync(client, "blog/web", "1", SampleArchive.Docker("private"));
+        await PushAsync(client, "shop/web", "1", SampleArchive.Docker("own"));
+        using var engine = Engine(_key.ReadPassword);
+        foreach (var path in (string[])[$"manifests/{theirs.Digest}", $"blobs/{Manifest.DigestOf("private"u8)}"])
+        {
+            using var own = await engine.GetAsync($"/v2/blog/web/{path}", Cancellation);
+            using var foreign = await engine.GetAsync($"/v2/shop/web/{path}", Cancellation);
+            Assert.Equal((HttpStatusCode.OK, HttpStatusCode.NotFound), (own.StatusCode, foreign.StatusCode));
+        }
+    }
+
+    [Theory]
+    [InlineData("its image")]
+    [InlineData("an index of its image")]
+    [InlineData("an index of an uploaded copy of its manifest")]
+    public async Task A_limited_user_cannot_push_a_manifest_with_the_layers_of_another_project(string pushed)
+    {
+        using var admin = Client();
+        await PushAsync(admin, "blog/web", "1", SampleArchive.Docker("private"));
+        var image = new Manifest(await admin.ReadAsync("blog/web", "manifests/1", Cancellation));
+        using var deployer = Limited("shop/");
+        if (pushed.Contains("uploaded", StringComparison.Ordinal))
+            await deployer.PutBlobAsync("shop/web", image.Content, Cancellation);
+
+        var manifest = pushed == "its image" ? image : Manifest.IndexOf([image.Describe(platform: null)]);
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => deployer.TagAsync("shop/web", "1", manifest, Cancellation));
+        Assert.Contains("has not been uploaded", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<CommandException>(
+            () => deployer.ReadAsync("shop/web", $"blobs/{Manifest.DigestOf("private"u8)}", Cancellation));
+    }
+
+    [Fact]
+    public async Task A_manifest_that_was_pushed_as_a_layer_is_no_image()
+    {
+        using var admin = Client();
+        await PushAsync(admin, "blog/web", "1", SampleArchive.Docker("private"));
+        var image = new Manifest(await admin.ReadAsync("blog/web", "manifests/1", Cancellation));
+        using var deployer = Limited("shop/");
+        await PushAsync(deployer, "shop/web", "1", SampleArchive.Docker(Encoding.UTF8.GetString(image.Content)));
+        using var engine = Engine(_key.ReadPassword);
+        using var answer = await engine.GetAsync($"/v2/shop/web/manifests/{image.Digest}", Cancellation);
+        Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_limited_user_uploads_a_shared_layer_once_to_any_replica()
+    {
+        _hasTwo = true;
+        Start(1);
+        using var admin = Client();
+        using var second = Client(1);
+        await FirstAnswerAsync(second);
+        await PushAsync(admin, "blog/web", "1", SampleArchive.Docker("base"));
+        var image = new Manifest(await admin.ReadAsync("blog/web", "manifests/1", Cancellation));
+        using var deployer = Limited("shop/");
+        using var elsewhere = Limited("shop/", number: 1);
+        foreach (var part in image.Needs)
+            await elsewhere.PutBlobAsync("shop/web", await admin.ReadAsync("blog/web", $"blobs/{part}", Cancellation), Cancellation);
+        await deployer.TagAsync("shop/web", "1", image, Cancellation);
+
+        Assert.Equal(0, (await PushAsync(deployer, "shop/api", "1", SampleArchive.Docker("base"))).Sent);
+    }
+
+    [Fact]
     public async Task An_archive_gives_a_new_registry_its_images_unless_it_is_cut_off_or_damaged()
     {
         using var client = Client();
@@ -269,11 +336,24 @@ public sealed class StoreTests : IAsyncLifetime
 
     private StoreClient Client(int number = 0) => new(_key, cancellation => SocketStream.OpenAsync(new IPEndPoint(IPAddress.Loopback, _ports[number]), cancellation));
 
+    /// <summary>A client whose requests a manager passes on.</summary>
+    private StoreClient Limited(string scope, int number = 0) => new(new Scoping(scope, _key, Address(number)));
+
     private HttpClient Engine(string password) => new() { BaseAddress = Address(0), DefaultRequestHeaders = { Authorization = new("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes($"{StoreKey.User}:{password}"))) } };
 
     private static async Task<PushResult> PushAsync(StoreClient client, string name, string tag, string file)
     {
         using var archive = await SampleArchive.OpenAsync(file);
         return await client.PushAsync(archive, name, tag, isDeployed: false, progress: null, Cancellation);
+    }
+
+    private sealed class Scoping(string scope, StoreKey key, Uri address) : DelegatingHandler(new SocketsHttpHandler())
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            (request.RequestUri, request.Headers.Authorization) = (new(address, request.RequestUri!.PathAndQuery), key.Writer);
+            request.Headers.Add("Skep-Scope", scope);
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

@@ -54,6 +54,8 @@ internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageIn
         var received = context.Http.Request;
         using var request = new HttpRequestMessage(HttpMethod.Parse(received.Method), $"http://{BuiltInRegistry.Address}{path}");
         request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes($"{BuiltInRegistry.User}:{password}")));
+        if (RegistryAccess.PrefixOf(context.Asker.Permit) is { } scope)
+            request.Headers.Add(BuiltInRegistry.ScopeHeader, scope);
         if (received.Method is "POST" or "PUT")
         {
             request.Content = new StreamContent(received.Body) { Headers = { ContentLength = received.ContentLength } };
