@@ -43,6 +43,9 @@ public sealed record ClusterFacts
     /// <summary>Configs and secrets that docker stack made, by the names that the project gives to the same content.</summary>
     public IReadOnlyDictionary<string, string> FormerFiles { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The configs and secrets whose content a user with fewer permissions has written. Their names prove nothing.</summary>
+    public IReadOnlySet<string> UnprovenFiles { get; init; } = new HashSet<string>();
+
     public ReleaseHistory Releases { get; init; } = new([]);
 
     /// <summary>All volume records, by volume.</summary>

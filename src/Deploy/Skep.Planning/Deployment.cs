@@ -57,7 +57,11 @@ public sealed record ExternalThing(string Kind, string Name, string Command);
 
 /// <summary>A config or a secret. Its name changes with its content.</summary>
 /// <param name="FormerName">As docker stack names it, whatever is in it.</param>
-public sealed record WantedFile(string Name, byte[] Content, IReadOnlyDictionary<string, string> Labels, string? FormerName = null);
+public sealed record WantedFile(string Name, byte[] Content, IReadOnlyDictionary<string, string> Labels, string? FormerName = null)
+{
+    /// <summary>Whether one of this name may exist, whose content is not proven.</summary>
+    public bool Replaces { get; init; }
+}
 
 /// <summary>A service.</summary>
 /// <param name="Key">Its name in the Compose file.</param>

@@ -60,8 +60,8 @@ public static class Planner
             Record = record,
             Restores = options.Restores,
             Networks = MissingNetworks(deployment, cluster),
-            Configs = Missing(deployment.Configs, cluster.Configs, steps, ServiceSpecs.ConfigNames),
-            Secrets = Missing(deployment.Secrets, cluster.Secrets, steps, ServiceSpecs.SecretNames),
+            Configs = ToWrite(deployment.Configs, cluster.Configs, cluster, steps, ServiceSpecs.ConfigNames),
+            Secrets = ToWrite(deployment.Secrets, cluster.Secrets, cluster, steps, ServiceSpecs.SecretNames),
             Services = steps,
             Removed = removed,
             RunningMigrations = RunningMigrations(deployment, steps, removed, cluster),
@@ -162,12 +162,18 @@ public static class Planner
     private static List<NetworkCreateRequest> MissingNetworks(Deployment deployment, ClusterFacts cluster) =>
         [.. deployment.Networks.Where(network => cluster.Networks.All(present => present.Name != network.Name))];
 
-    private static List<WantedFile> Missing(
-        IReadOnlyList<WantedFile> files, IReadOnlySet<string> present, List<ServiceStep> steps,
+    /// <summary>A release has no secret's content. The managers refuse a rollback that gives an unproven one host access.</summary>
+    private static List<WantedFile> ToWrite(
+        IReadOnlyList<WantedFile> files, IReadOnlySet<string> present, ClusterFacts cluster, List<ServiceStep> steps,
         Func<ServiceSpec, IEnumerable<string>> namesOf)
     {
         var used = steps.Where(step => step.IsChange).SelectMany(step => namesOf(step.Spec)).ToHashSet(StringComparer.Ordinal);
-        return [.. files.Where(file => used.Contains(file.Name) && !present.Contains(file.Name))];
+        return
+        [
+            .. files.Where(file => used.Contains(file.Name))
+                .Select(file => file with { Replaces = file.Content.Length > 0 && cluster.UnprovenFiles.Contains(file.Name) })
+                .Where(file => file.Replaces || !present.Contains(file.Name)),
+        ];
     }
 
     private static List<NodeTraits> NeededManagers(List<ServiceStep> steps, bool startsEdges, ClusterFacts cluster)

@@ -24,6 +24,9 @@ public sealed record ControlCall(IMessage Request) : Input<IMessage>
     /// <summary>The value of <see cref="Docker.LeaseToken.Header"/>. The call is refused unless all these leases are still held.</summary>
     public string Leases { get; init; } = "";
 
+    /// <summary>That of the API's user. The API has checked the request already, apart from what only the leader can.</summary>
+    public Docker.Access.Permit Permit { get; init; } = Docker.Access.Permit.All;
+
     public override InputLane Lane => InputLane.Calls;
 }
 

@@ -5,6 +5,7 @@ using Skep.Leader.Namespaces;
 using Skep.Leader.Nodes;
 using Skep.Leader.Orchestration;
 using Skep.Leader.Scheduling;
+using Skep.Leader.Volumes;
 
 namespace Skep.Manager;
 
@@ -29,5 +30,6 @@ public static class ManagerRules
         new ConstraintEnforcementRule(),
         new AllocationRule(),
         new SchedulingRule(restarts) { FormerLeader = formerLeader },
+        new VolumeOptionsRule(),
     ];
 }

@@ -25,7 +25,7 @@ public static class RecordLabels
     /// <summary>The project of a one-off container's service, which has no stack label.</summary>
     public const string RunProject = $"{Prefix}run.project";
 
-    /// <summary>Of a release that a deployer has written, and whose content the managers have not checked.</summary>
+    /// <summary>Of a release whose content the managers have not checked: true for a deployer's, or else operator.</summary>
     public const string ByDeployer = $"{ReleaseNumber}.by-deployer";
 
     /// <summary>Of a volume's lease: its holder is the deployer of a project that only mounts the volume.</summary>

@@ -45,6 +45,7 @@ internal static class Invariant
     public const string Untouched = "a team's specs, records, volumes, snapshots and tasks change only by its own requests";
     public const string OwnNames = "a team's names and routes lead to its own services";
     public const string Restartable = "no team keeps another's service from starting";
+    public const string AdminsFeed = "no limited user's content reaches a service with host access";
     public const string Finishes = "a team's harmless commands succeed, and nothing is refused after the plan";
 }
 

@@ -15,7 +15,7 @@ internal class Mutant
     public static IReadOnlyDictionary<string, Func<Mutant>> All { get; } =
         new Dictionary<string, Func<Mutant>>(TenantMutant.Kinds.Concat(Data.DataMutant.Kinds)
             .Concat(Files.FileMutant.Kinds).Concat(Owners.OwnerMutant.Kinds)
-            .Concat(Folders.FolderMutant.Kinds))
+            .Concat(Folders.FolderMutant.Kinds).Concat(Names.NameMutant.Kinds))
         {
             [nameof(HidesVolumes)] = () => new HidesVolumes(),
             [nameof(HidesStoppingTasks)] = () => new HidesStoppingTasks(),

@@ -15,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--storage|--folders|--owners|--files|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--storage|--folders|--owners|--files|--lifecycle|--tenants|--names]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -30,6 +30,7 @@ internal static class SimulateDeployments
           --folders      run backups, restores and recoveries of host folders
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --tenants      run the commands and requests of two deployers and a namespace
+          --names        run an admin's deployments with host access, beside a deployer and an operator
           --keep-going   report every sequence that fails, not only the first
 
         Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
@@ -51,7 +52,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--folders" => (kind = args[i]).Length > 0,
+                "--folders" or "--names" => (kind = args[i]).Length > 0,
                 "--nodes" or "--volumes" or "--data" or "--storage" or "--owners" or "--files" or "--lifecycle" or "--tenants" =>
                     (kind = args[i]).Length > 0,
                 _ => false,
@@ -77,6 +78,7 @@ internal static class SimulateDeployments
                 "--files" => new Files.FileMutant(),
                 "--lifecycle" => new LifecycleMutant(),
                 "--tenants" => new TenantMutant(),
+                "--names" => new Names.NameMutant(),
                 _ => null,
             };
         return Run(first, seeds, keepsGoing, seed => RunOne(seed, Create(), text));
@@ -90,6 +92,7 @@ internal static class SimulateDeployments
         DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
         Owners.OwnerMutant ofOwners => new Owners.OwnerSequence(seed, ofOwners, trace).Run(),
         Folders.FolderMutant ofFolders => new Folders.FolderSequence(seed, ofFolders, trace).Run(),
+        Names.NameMutant ofNames => new Names.NameSequence(seed, ofNames, trace).Run(),
         StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),

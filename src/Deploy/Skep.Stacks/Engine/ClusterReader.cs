@@ -1,5 +1,6 @@
 using Skep.Client.Objects;
 using Skep.Docker;
+using Skep.Docker.Access;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
@@ -37,6 +38,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
         var nodeIds = withData
             .SelectMany(service => tasks[service.ID].Select(task => task.NodeID).Append(service.Spec.PinnedNode()))
             .Concat(volumes.Select(volume => records.GetValueOrDefault(volume)?.NodeId));
+        var permit = await _api.PermitAsync(cancellation);
         return new()
         {
             Time = context.Clock.GetUtcNow(),
@@ -48,6 +50,8 @@ internal sealed class ClusterReader(DeployContext context, string project)
             Networks = await NetworksOfAsync(services[true], cancellation),
             Configs = configs.Select(config => config.Spec.Name).ToHashSet(),
             Secrets = secrets.Select(secret => secret.Spec.Name).ToHashSet(),
+            UnprovenFiles = configs.Select(Types.AnnotatedSpec (config) => config.Spec).Concat(secrets.Select(secret => secret.Spec))
+                .Where(file => !ContentWriter.IsProvenFor(permit, file.Labels)).Select(file => file.Name).ToHashSet(),
             FormerFiles = await FormerFilesAsync(deployment, services[true], configs, secrets, cancellation),
             VolumeRecords = records,
             StorageRecords = storage,
@@ -55,7 +59,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             Releases = await new ReleaseStore(_api).ReadAsync(project, cancellation),
             HasSkepManagers = skepd is not null && !skepd.IsManagedByEngine(),
             ApiVersion = ApiVersion.TryParse(version.ApiVersion, out var api) ? api : ApiVersionRange.OfSwarm.Max,
-            Permit = await _api.PermitAsync(cancellation),
+            Permit = permit,
             Namespace = skepd?.Details?.GetValueOrDefault("Namespace") ?? "",
         };
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Client.Objects;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
@@ -35,7 +36,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         foreach (var config in plan.Configs)
         {
             var spec = new Types.ConfigSpec { Name = config.Name, Labels = new(config.Labels), Data = config.Content };
-            await WriteAsync(() => _api.Configs.CreateAsync(spec, cancellation), cancellation);
+            await PutAsync(_api.Configs, spec, config.Replaces, cancellation);
         }
         await CreateSecretsAsync(plan.Secrets, cancellation);
     }
@@ -45,7 +46,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         foreach (var secret in secrets)
         {
             var spec = new Types.SecretSpec { Name = secret.Name, Labels = new(secret.Labels), Data = secret.Content };
-            await WriteAsync(() => _api.Secrets.CreateAsync(spec, cancellation), cancellation);
+            await PutAsync(_api.Secrets, spec, secret.Replaces, cancellation);
         }
     }
 
@@ -141,6 +142,17 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
                 }
             }
         }
+    }
+
+    /// <summary>Skep managers keep an object that gets the same content again, and make a new one for other content.</summary>
+    private async Task PutAsync<T, TSpec>(ObjectClient<T, TSpec> objects, TSpec spec, bool replaces, CancellationToken cancellation)
+        where T : Types.StoredObject
+        where TSpec : Types.AnnotatedSpec
+    {
+        var present = replaces ? await objects.FindByNameAsync(spec.Name, cancellation) : null;
+        await WriteAsync(
+            () => present is null ? objects.CreateAsync(spec, cancellation) : objects.ReplaceAsync(present, spec, cancellation),
+            cancellation);
     }
 
     private async Task WriteAsync(Func<Task> write, CancellationToken cancellation)

@@ -49,6 +49,9 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         await store.WriteOldCopiesAsync(volume.Name, known.Without(known.Names.Except(volume.Unasked)), cancellation);
         if (record is not null)
             await store.WriteAsync(volume.Name, record: null, cancellation);
+        if (cluster.Permit == Docker.Access.Permit.All && volume.Unasked.Count == 0
+            && await context.Api.Configs.FindByNameAsync(VolumeOptionsRecord.NameOf(volume.Name), cancellation) is { } options)
+            await context.Api.Configs.EnsureDeletedAsync(options.ID, cancellation);
     }
 
     private async Task RemoveThroughManagerAsync(string volume, VolumeCopy copy, CancellationToken cancellation)

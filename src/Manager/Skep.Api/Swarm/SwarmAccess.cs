@@ -104,7 +104,7 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         if (request is Wire.CreateServiceRequest or Wire.UpdateServiceRequest)
             refusal ??= Manager.Store.Read(state => ProxyNames.RefusalOf(state, request));
         Stamp(request, context.Asker);
-        var call = new ControlCall(request) { Leases = context.Leases };
+        var call = new ControlCall(request) { Leases = context.Leases, Permit = context.Asker.Permit };
         try
         {
             return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), async () => refusal is null

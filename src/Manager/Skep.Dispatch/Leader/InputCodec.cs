@@ -12,7 +12,12 @@ internal static class InputCodec
 
     public static ForwardedInput Encode(Input input) => input switch
     {
-        ControlCall call => new ForwardedInput { ControlCall = Encode(call.Request), Leases = call.Leases },
+        ControlCall call => new ForwardedInput
+        {
+            ControlCall = Encode(call.Request),
+            Leases = call.Leases,
+            Permit = call.Permit == Docker.Access.Permit.All ? "" : $"{call.Permit}",
+        },
         AddManager add => new ForwardedInput { AddManager = add.Manager },
         ManagerReport report => new ForwardedInput { ManagerReport = new ForwardedManagerReport { Id = report.Id, NodeId = report.NodeId, Address = report.Address, Run = report.Run, Format = report.Format } },
         ManagerCertified certified => new ForwardedInput { ManagerCertified = new ForwardedManagerCertified { Id = certified.Id, TlsInfo = certified.TlsInfo } },
@@ -57,7 +62,11 @@ internal static class InputCodec
     /// <exception cref="ControlException">Unimplemented: a newer manager sent an input that this one does not know.</exception>
     public static Input Decode(ForwardedInput input) => input.InputCase switch
     {
-        ForwardedInput.InputOneofCase.ControlCall => new ControlCall(Decode(input.ControlCall)) { Leases = input.Leases },
+        ForwardedInput.InputOneofCase.ControlCall => new ControlCall(Decode(input.ControlCall))
+        {
+            Leases = input.Leases,
+            Permit = input.Permit.Length == 0 ? Docker.Access.Permit.All : Docker.Access.Permit.Parse(input.Permit),
+        },
         ForwardedInput.InputOneofCase.AddManager => new AddManager(input.AddManager),
         ForwardedInput.InputOneofCase.ManagerReport => new ManagerReport(input.ManagerReport.Id, input.ManagerReport.NodeId, input.ManagerReport.Address, input.ManagerReport.Run, input.ManagerReport.Format),
         ForwardedInput.InputOneofCase.ManagerCertified => new ManagerCertified(input.ManagerCertified.Id, input.ManagerCertified.TlsInfo),

@@ -244,7 +244,10 @@ public sealed class AllocationRule : IIndexingRule
         }
         catch (AllocationException e)
         {
-            Fail(_failedNetworks, id, e.Message);
+            var holders = e.IsPoolFull
+                ? $": {new AddressPool(turn.State.Cluster).HoldersFor(network.Spec.Annotations, turn.State.Networks.Values)}"
+                : "";
+            Fail(_failedNetworks, id, e.Message + holders);
             return;
         }
         _failedNetworks.Remove(id);

@@ -69,7 +69,8 @@ internal static class NetworkAllocator
         if (config.Subnet.Length > 0 && !IpPrefix.TryParse(config.Subnet, out subnet))
             throw new AllocationException($"invalid subnet {config.Subnet}");
         if (config.Subnet.Length == 0 || subnet.IsAnySubnet)
-            return ledger.Subnets.FindFree(cluster, config.Subnet.Length == 0 ? null : subnet.Bits) ?? throw new AllocationException("all predefined address pools have been fully subnetted");
+            return ledger.Subnets.FindFree(cluster, config.Subnet.Length == 0 ? null : subnet.Bits)
+                ?? throw new AllocationException("all predefined address pools have been fully subnetted") { IsPoolFull = true };
         if (ledger.Subnets.Overlaps(subnet))
             throw new AllocationException("invalid pool request: Pool overlaps with other one on this address space");
         return subnet;

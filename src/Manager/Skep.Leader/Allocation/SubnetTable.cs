@@ -3,8 +3,6 @@ namespace Skep.Leader.Allocation;
 /// <summary>The subnets that networks use, and the search for a free one in the default address pools.</summary>
 internal sealed class SubnetTable
 {
-    private static readonly string[] StockPool = ["10.0.0.0/8"];
-
     /// <summary>The assumed prefix lengths of the nodes' networks. The second is for pools that have no room otherwise.</summary>
     private static readonly int?[] AwayFromNodes = [Docker.AddressPools.PrivateNetworkBits, NodeAddresses.Bits];
 
@@ -66,11 +64,11 @@ internal sealed class SubnetTable
 
     private IpPrefix? FindUnheld(Wire.Cluster? cluster, int? asked, int?[] nodeBits)
     {
-        var pools = cluster is { DefaultAddressPool.Count: > 0 } ? cluster.DefaultAddressPool : (IEnumerable<string>)StockPool;
-        var bits = asked ?? (cluster is { SubnetSize: > 0 } ? (int)cluster.SubnetSize : 24);
-        foreach (var text in pools)
+        var pools = new AddressPool(cluster);
+        var bits = asked ?? pools.SubnetBits;
+        foreach (var pool in pools.Prefixes)
         {
-            if (!IpPrefix.TryParse(text, out var pool) || asked < pool.Bits)
+            if (asked < pool.Bits)
                 continue;
             foreach (var distance in nodeBits)
             {

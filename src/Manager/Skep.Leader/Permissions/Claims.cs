@@ -21,13 +21,18 @@ public static class Claims
 
     /// <summary>
     /// What a write needs permission for. An unchanged value passes. But host access counts again with any change
-    /// except scaling and restarting, because that change could run the writer's code.
+    /// except scaling and restarting, because that change could run the writer's code. So does a volume's template.
     /// </summary>
     /// <param name="present">Null for a new object.</param>
-    public static IEnumerable<Claim> OfWrite(ClusterState state, IMessage? present, IMessage wanted)
+    public static IEnumerable<Claim> OfWrite(ClusterState state, IMessage? present, IMessage wanted) =>
+        OfWrite(spec => Of(state, spec), present, wanted);
+
+    /// <inheritdoc cref="OfWrite(ClusterState, IMessage?, IMessage)"/>
+    public static IEnumerable<Claim> OfWrite(Func<IMessage?, IEnumerable<Claim>> claimsOf, IMessage? present, IMessage wanted)
     {
         var keepsHostAccess = wanted is not ServiceSpec service || RunsTheSame(present as ServiceSpec, service);
-        return Of(state, wanted).Except(Of(state, present).Where(claim => keepsHostAccess || !claim.IsHostAccess));
+        return claimsOf(wanted).Except(
+            claimsOf(present).Where(claim => keepsHostAccess || !(claim.IsHostAccess || claim.Impact == Impact.VolumeTemplate)));
     }
 
     /// <summary>Whether an update leaves alone what runs and how it is reached: it scales or restarts.</summary>

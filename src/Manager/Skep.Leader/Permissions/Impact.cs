@@ -31,6 +31,9 @@ public enum Impact
     /// <summary>A kernel parameter outside the container's own namespaces.</summary>
     Kernel,
 
+    /// <summary>A volume's name that the service's writer can turn into any other, also after it was checked.</summary>
+    VolumeTemplate,
+
     /// <summary>The leader sends requests from its own host.</summary>
     ManagerNetwork,
 

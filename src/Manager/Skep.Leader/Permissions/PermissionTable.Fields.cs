@@ -64,7 +64,8 @@ public static partial class PermissionTable
         .. Are(Impact.None, "FileTarget", "name uid gid mode"),
 
         .. Are(Impact.None, "Mount", "type target consistency bind_options volume_options tmpfs_options"),
-        .. Are(Impact.Reference, "Mount", "source readonly"),
+        ByValue<string>("Mount.source", ValueClaims.OfMountSource) with { Impact = Impact.Reference },
+        .. Are(Impact.Reference, "Mount", "readonly"),
         .. Are(Impact.None, "BindOptions", "propagation nonrecursive createmountpoint"),
         .. Are(Impact.None, "BindOptions", "readonlynonrecursive readonlyforcerecursive"),
         .. Are(Impact.Reference, "VolumeOptions", "nocopy labels subpath"),

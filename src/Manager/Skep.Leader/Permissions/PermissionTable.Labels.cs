@@ -38,6 +38,8 @@ public static partial class PermissionTable
         (Impact.AllProjects, "skep.edge.", "failing.* failing-route.* traffic.*"),
 
         (Impact.None, "io.skep.", "data-release data-rollback"),
+        // The leader replaces whatever value is sent.
+        (Impact.None, "io.skep.", "written-by"),
         // A record's name says whose it is.
         (Impact.Reference, "io.skep.", "record format release release.* volume volume.* lease lease.* backup.*"),
 

@@ -20,6 +20,7 @@ public static partial class PermissionTable
         Impact.PlainHostMount => RowOf(Impact.HostMounts) with { Deployer = IfGranted },
         Impact.RemoteLogs => RowOf(Impact.HostNetwork) with { Deployer = IfGranted },
         Impact.Kernel => new(Deployer: No, Team: IfAllowed, Namespace: IfAllowed, Operator: No, Reach.Privileged),
+        Impact.VolumeTemplate => new(Deployer: No, Team: Yes, Namespace: Yes, Operator: No),
         Impact.ManagerNetwork => new(Deployer: IfGranted, Team: No, Namespace: No, Operator: No),
         Impact.AllProjects => new(Deployer: No, Team: Yes, Namespace: Yes, Operator: Yes),
         Impact.Cluster or Impact.Unclassified => new(Deployer: No, Team: No, Namespace: No, Operator: Yes),

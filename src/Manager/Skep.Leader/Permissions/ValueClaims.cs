@@ -59,6 +59,10 @@ internal static class ValueClaims
         _ => null,
     };
 
+    public static Claim? OfMountSource(string source) => VolumeName.IsSteerable(source)
+        ? new(Impact.VolumeTemplate, $"the volume {source} (whose template is no ID, name, slot or hostname)")
+        : null;
+
     public static Claim? OfSysctl(MapEntry sysctl) =>
         HostGrant.IsReserved(sysctl.Key) ? new(Impact.HostGrant, $"host access (the sysctl {sysctl.Key})", sysctl.Value)
         : Array.Exists(s_ownSysctls, own => sysctl.Key.Replace('/', '.').StartsWith(own, StringComparison.Ordinal)) ? null

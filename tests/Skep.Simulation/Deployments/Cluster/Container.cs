@@ -116,11 +116,15 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         {
             var mounts = Spec.Mounts.Where(
                 mount => mount.Type == Wire.Mount.Types.Type.Volume || cluster.HostFolders.Contains(host.Resolve(mount.Source)));
-            Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(
-                host.Resolve(mount.Source).Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
+            Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(Expand(host.Resolve(mount.Source)))));
             Become(TaskState.Ready);
         }
     }
+
+    private string Expand(string source) => task.Spec.ServiceAnnotations.Labels
+        .Select(label => (Template: $"index .Service.Labels `{label.Key}`", label.Value))
+        .Concat([(".Task.Slot", $"{task.Slot}"), (".Service.Name", Service)])
+        .Aggregate(source, (text, field) => text.Replace($"{{{{{field.Item1}}}}}", field.Item2, StringComparison.Ordinal));
 
     /// <summary>An engine kills a container whose health check has not passed in time.</summary>
     private void Boot()

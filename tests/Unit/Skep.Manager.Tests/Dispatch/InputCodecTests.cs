@@ -32,6 +32,13 @@ public sealed class InputCodecTests
         Assert.Throws<ArgumentException>(() => InputCodec.Encode(Sample(Kinds.Single(type => type.Name == kind))));
 
     [Fact]
+    public void A_call_arrives_with_its_senders_role()
+    {
+        var call = new ControlCall(new Wire.RemoveServiceRequest()) { Permit = Skep.Docker.Access.Permit.Parse("deployer:shop@team") };
+        Assert.Equal(call, InputCodec.Decode(InputCodec.Encode(call)));
+    }
+
+    [Fact]
     public void A_node_that_says_nothing_new_of_itself_arrives_so()
     {
         var arrival = new NodeArrived("n1", null, "", "run", "session");
@@ -82,7 +89,7 @@ public sealed class InputCodecTests
     /// <summary>All that it holds, as text: records compare lists by reference.</summary>
     private static string Show(object? value) => value switch
     {
-        null or string or IMessage or ValueType => $"{value}",
+        null or string or IMessage or ValueType or Skep.Docker.Access.Permit => $"{value}",
         IEnumerable list => $"[{string.Join(", ", list.Cast<object>().Select(Show))}]",
         _ => $"{value.GetType().Name} {{ {string.Join(", ", value.GetType().GetProperties().Select(property => $"{property.Name} = {Show(property.GetValue(value))}"))} }}",
     };

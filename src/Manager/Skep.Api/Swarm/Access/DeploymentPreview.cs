@@ -42,7 +42,7 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
         var preview = AdmissionPreview.Of(state, _space, changes);
         foreach (var (name, why) in preview.Refusals)
             result.Refusals[Narrow(name)] = Narrow(why);
-        result.NeedsAdmin = !_isImpossible && preview.Refusals.Count == 0
+        result.NeedsAdmin = asker.Permit.Role != Role.Admin && !_isImpossible && preview.Refusals.Count == 0
             && result.Refusals.Count + result.ObjectRefusals.Count > 0;
         (result.NeedsRoom, result.Shrinking) = (preview.NeedsRoom, [.. preview.Shrinking.Select(Narrow)]);
     }
@@ -53,7 +53,7 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
 
     private void Create(string kind, IMessage spec)
     {
-        if (RefusalOf(new(null, spec)) is not { } refusal)
+        if ((RefusalOf(new(null, spec)) ?? SharedLimits.RefusalOf(state, asker.Permit, spec)) is not { } refusal)
             return;
         result.ObjectRefusals.TryAdd(kind, refusal);
         _isImpossible |= state.Namespaces.TryGetValue(_space, out var space)
@@ -68,7 +68,9 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
 
     private void Change(string name, Write write)
     {
-        if (RefusalOf(write) is { } refusal)
+        var refusal = RefusalOf(write)
+            ?? (write.Wanted is ServiceSpec spec ? ContentOrigins.RefusalOf(state, write.Present as ServiceSpec, spec) : null);
+        if (refusal is not null)
             result.Refusals.TryAdd(name, refusal);
         else
             _guard.Assume(write);

@@ -33,6 +33,8 @@ internal static class OwnData
     /// <returns>Why a role below admin may not do this; null if it may.</returns>
     public static string? RefusalOf(ClusterState state, Write write, Permit permit)
     {
+        if (write.IsOf<ConfigSpec>() && write.Name.EndsWith($".{VolumeOptionsRecord.Kind}", StringComparison.OrdinalIgnoreCase))
+            return "only admins can write or remove the record of a volume's options";
         if (write is not { Present: ConfigSpec or SecretSpec, Before: { } target })
             return null;
         if (IsKey(target))

@@ -22,7 +22,7 @@ internal sealed class ProjectGuard(Tenant tenant)
     public List<string> Confine(Write write)
     {
         if (write.Wanted is ConfigSpec config)
-            _records.Mark(config.Annotations);
+            _records.MarkBorrowed(config.Annotations);
         if (write.Wanted is not ServiceSpec spec)
             return [];
         // Only rules that bind other projects already may go on doing so.

@@ -23,12 +23,17 @@ internal sealed partial class RecordRules(Tenant tenant)
             .FirstOrDefault();
     }
 
-    /// <summary>Marks the records that others must not trust.</summary>
-    public void Mark(Annotations config)
+    /// <summary>Marks a release that an admin's rollback must not trust.</summary>
+    public static void MarkRelease(Annotations? config, Permit writer)
     {
-        if (config.Label(RecordLabels.Kind) == RecordLabels.Release)
-            config.Labels[RecordLabels.ByDeployer] = "true";
-        // The skep of 0.3.0 also locks the volumes that it borrows. Nobody waits for a lease with this mark.
+        var mark = writer.Project.Length > 0 ? "true" : ContentWriter.Of(writer);
+        if (mark is not null && config.Label(RecordLabels.Kind) == RecordLabels.Release)
+            config!.Labels[RecordLabels.ByDeployer] = mark;
+    }
+
+    /// <summary>The skep of 0.3.0 also locks the volumes that it borrows. Nobody waits for a lease with this mark.</summary>
+    public void MarkBorrowed(Annotations config)
+    {
         if (!IsBorrowed(config))
             return;
         config.Labels[RecordLabels.Borrower] = tenant.Project;

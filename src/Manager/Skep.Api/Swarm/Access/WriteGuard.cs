@@ -16,6 +16,7 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
 {
     private readonly Permit _permit = asker.Permit;
     private readonly Tenant _tenant = new(state, asker.Permit);
+    private readonly VolumeClaims _claims = new(state);
 
     /// <summary>Null unless the sender is a deployer.</summary>
     private ProjectGuard? Project => field ??= _permit.Project.Length > 0 ? new(_tenant) : null;
@@ -48,6 +49,8 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
         write.After?.Name = FullName.Of(write.After.Name, space);
         if (write.Wanted is ServiceSpec spec)
             InnerNames.Widen(spec);
+        if (write.Wanted is ConfigSpec config)
+            RecordRules.MarkRelease(config.Annotations, _permit);
         return Project?.Confine(write) ?? [];
     }
 
@@ -82,19 +85,21 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
 
     private ApiException? Refusal(string? why) => why is null ? null : Rights.Refusal(asker, why);
 
+    private IEnumerable<Claim> ClaimsOf(IMessage? spec) => _claims.All(spec, _permit);
+
     private Denial? OfTable(Write write)
     {
         if (write.Wanted is not { } wanted)
             return null;
         // An operator may return to what has run before, unless an admin has taken some of its access away.
         var claims = write.IsRollback && _permit.Role == Role.Operator
-            ? Claims.Of(state, wanted).Except(Claims.Of(state, write.Present))
-            : Claims.OfWrite(state, write.Present, wanted);
+            ? ClaimsOf(wanted).Except(ClaimsOf(write.Present))
+            : Claims.OfWrite(ClaimsOf, write.Present, wanted);
         bool IsDenied(Claim claim) => PermissionTable.RowOf(claim.Impact).For(_permit) switch
         {
             Permission.IfGranted =>
                 wanted is not ServiceSpec spec
-                    || !_tenant.GrantsFor(spec).Exists(grant => Claims.Of(state, grant).Contains(claim)),
+                    || !_tenant.GrantsFor(spec).Exists(grant => ClaimsOf(grant).Contains(claim)),
             var permission => permission == Permission.No,
         };
         var space = state.Namespaces.GetValueOrDefault(_permit.Namespace);

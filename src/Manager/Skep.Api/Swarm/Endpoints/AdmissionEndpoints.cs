@@ -39,8 +39,12 @@ internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
                 visible.Configs.Values.ToLookup(config => config.Spec.Annotations.Name, config => config.Id),
                 visible.Secrets.Values.ToLookup(secret => secret.Spec.Annotations.Name, secret => secret.Id));
             var specs = new List<Wire.ServiceSpec>();
+            // The deployment gives these its own content first.
+            var (configs, secrets) = (request.Configs.ConvertAll(one => one.Name), request.Secrets.ConvertAll(one => one.Name));
             foreach (var spec in request.Services)
             {
+                spec.TaskTemplate.ContainerSpec?.Configs?.RemoveAll(use => configs.Contains(use.ConfigName));
+                spec.TaskTemplate.ContainerSpec?.Secrets?.RemoveAll(use => secrets.Contains(use.SecretName));
                 try
                 {
                     specs.Add(WithIds(spec, visible, known).ToWire());
@@ -53,10 +57,10 @@ internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
             return specs;
         });
         var state = Snapshot();
-        if (context.Asker.Permit.Project.Length == 0 && DeployerOf(state, request.Release, context.Namespace) is { } deployer)
+        if (context.Asker.Permit.Project.Length == 0 && WriterOf(state, request.Release, context.Namespace) is { } writer)
         {
             var theirs = new Types.AdmissionResult();
-            new DeploymentPreview(state, context.Asker with { By = "its writer", Permit = deployer }, theirs)
+            new DeploymentPreview(state, context.Asker with { By = "its writer", Permit = writer }, theirs)
                 .Run(request, services.ConvertAll(spec => spec.Clone()));
             foreach (var (name, why) in theirs.Refusals.Concat(theirs.ObjectRefusals))
                 result.Warnings[name] = $"check this release before you approve it: {why}";
@@ -65,11 +69,11 @@ internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
         await context.WriteAsync(result);
     }
 
-    /// <returns>Null unless a deployer has written the release.</returns>
-    private static Permit? DeployerOf(ClusterState state, string release, string space) =>
+    /// <returns>Null unless a deployer or an operator has written the release.</returns>
+    private static Permit? WriterOf(ClusterState state, string release, string space) =>
         state.Configs.ByName(Wire.FullName.Of(release, space))?.Spec.Annotations.Labels is { } labels
-        && labels.ContainsKey(RecordLabels.ByDeployer)
-            ? Permit.OfDeployer(labels.GetValueOrDefault(RecordLabels.Project), space)
+        && labels.TryGetValue(RecordLabels.ByDeployer, out var mark)
+            ? mark == "true" ? Permit.OfDeployer(labels.GetValueOrDefault(RecordLabels.Project), space) : ContentWriter.PermitOf(mark)
             : null;
 
     /// <summary>Gives networks, configs and secrets their IDs, and drops those that the deployment has yet to create.</summary>

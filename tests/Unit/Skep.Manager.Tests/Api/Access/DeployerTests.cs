@@ -46,8 +46,9 @@ public sealed partial class DeployerTests : IAsyncLifetime
         { "services", Service("shop", "db", task: """ "Networks":[{"Target":"bank_default"}] """), "the network bank_default" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"bank_data","Target":"/d"}] """), "the volume bank_data" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_v2_data","Target":"/d"}] """), "the volume shop_v2_data" },
-        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_{{\"v2\"}}_data","Target":"/d"}] """), "does not belong" },
-        { "services", Service("shop", "db", Mounts(Writable, "shop_v {{- 2}}_data")), "does not belong" },
+        { "services", Service("shop", "db", Mounts(Writable, "shop_{{`v2`}}_data")), "template" },
+        { "services", Service("shop", "db", Mounts(Writable, "shop_v {{- 2}}_data")), "template" },
+        { "services", Service("shop", "db", Mounts(Writable, "shop_v{{.Task.Slot}}_data")), "does not belong" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"bind","Source":"/","Target":"/d"}] """), "only admins" },
         { "services", Service("shop", "db", """ "CapabilityAdd":["SYS_ADMIN"] """), "only admins" },
         { "services", Service("shop", "db").Replace("\"Labels\":{", "\"Labels\":{\"skep.everywhere\":\"true\","), "affects the whole cluster" },
@@ -339,9 +340,11 @@ public sealed partial class DeployerTests : IAsyncLifetime
         $"services/{service}/update?version={(await _host.GetAsync($"services/{service}"))["Version"]!["Index"]}";
 
     /// <param name="refusal">Empty if the deployer may do it.</param>
-    private async Task ExpectAsync(string refusal, string path, string json)
+    private Task ExpectAsync(string refusal, string path, string json) => ExpectAsAsync(Deployer, refusal, path, json);
+
+    private async Task ExpectAsAsync(string permit, string refusal, string path, string json)
     {
-        var (code, answer) = await As(Deployer).CallAsync("POST", path, json);
+        var (code, answer) = await As(permit).CallAsync("POST", path, json);
         Assert.True(refusal.Length == 0 ? (int)code < 300 : code == HttpStatusCode.Forbidden, $"{path}: {(int)code} {answer}");
         Assert.Contains(refusal, answer);
     }

@@ -36,7 +36,8 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
         batch.Mutations.AddRange(seed);
         if (batch.Mutations.Count > 0)
             Store.Apply(batch);
-        _manager = new ManagerService(new ManagerSelf("", ""), Store, this, () => [.. ServiceRules.Create(), new StandInAllocator(), new StandInScheduler()],
+        _manager = new ManagerService(new ManagerSelf("", ""), Store, this,
+            () => [.. ServiceRules.Create(), new StandInAllocator(), new StandInScheduler(), new Skep.Leader.Volumes.VolumeOptionsRule()],
             () => new byte[32], TimeProvider.System, NullLogger<ManagerService>.Instance);
         _manager.StartLeading();
         Manager = _manager;

@@ -54,6 +54,23 @@ public sealed class LargeNetworksTests
         _cluster.AssertNothingIsGivenTwice();
     }
 
+    [Fact]
+    public void A_task_that_waits_for_a_full_pool_names_who_holds_it()
+    {
+        _cluster.AddNode("n");
+        var cluster = _cluster.State.Cluster!.Clone();
+        cluster.DefaultAddressPool.Add("172.16.0.0/22");
+        _cluster.Emit(new Mutation { PutCluster = new PutCluster { Cluster = cluster } });
+        _cluster.AddNetwork("small", "172.16.0.0/24");
+        _cluster.AddNetwork("other", "172.16.1.0/24");
+        _cluster.AddNetwork("large", "172.16.2.0/23");
+
+        _cluster.AddServiceOn("web", _cluster.AddNetwork("late"));
+        _cluster.AddTasks("web", 1);
+        Assert.Contains(
+            "fully subnetted: network large has 50%, network other has 25%", Assert.Single(_cluster.TasksOf("web")).Status.Err);
+    }
+
     /// <param name="pool">The cluster's default address pool.</param>
     /// <param name="bits">The size of the subnets that are cut from it.</param>
     /// <param name="networks">How many networks it is enough for.</param>

@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+using Skep.Wire;
+
+namespace Skep.Leader.Permissions;
+
+/// <summary>The name of a mounted volume, as far as the managers know it. The engine fills in its templates.</summary>
+internal readonly partial record struct VolumeName(string Text)
+{
+    public bool HasTemplate => Text.Contains("{{", StringComparison.Ordinal);
+
+    // {{- and -}} remove the spaces beside them.
+    private string Beginning => HasTemplate ? Text[..Text.IndexOf("{{", StringComparison.Ordinal)].TrimEnd() : Text;
+
+    private string End => HasTemplate ? Text[(Text.LastIndexOf('}') + 1)..].TrimStart() : Text;
+
+    public static IEnumerable<(VolumeName Name, Mount Mount)> In(ServiceSpec? spec) =>
+        from mount in spec?.Task?.Container?.Mounts ?? []
+        where mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }
+        let service = FullName.Short(spec!.Annotations.Name)
+        select (new VolumeName(mount.Source.Replace("{{.Service.Name}}", service, StringComparison.Ordinal)), mount);
+
+    /// <summary>Whether it has a template that the service's writer can turn into any text, as one that reads a label.</summary>
+    public static bool IsSteerable(string source) => FixedField().Replace(source, "").Contains("{{", StringComparison.Ordinal);
+
+    /// <summary>Whether both can mean the same volume.</summary>
+    public bool Overlaps(VolumeName other) => (HasTemplate, other.HasTemplate) switch
+    {
+        (false, false) => Text == other.Text,
+        (true, false) => Frames(other),
+        (false, true) => other.Frames(this),
+        _ => (other.Beginning.StartsWith(Beginning, StringComparison.Ordinal)
+                || Beginning.StartsWith(other.Beginning, StringComparison.Ordinal))
+            && (other.End.EndsWith(End, StringComparison.Ordinal) || End.EndsWith(other.End, StringComparison.Ordinal)),
+    };
+
+    public override string ToString() => FullName.OwnerOfVolume(Text)?.Volume ?? Text;
+
+    private bool Frames(VolumeName plain) =>
+        plain.Text.StartsWith(Beginning, StringComparison.Ordinal) && plain.Text.EndsWith(End, StringComparison.Ordinal);
+
+    [GeneratedRegex(@"\{\{ *\.(Service\.(ID|Name)|Task\.(ID|Name|Slot)|Node\.(ID|Hostname|Platform\.(Architecture|OS))) *\}\}")]
+    private static partial Regex FixedField();
+}

@@ -1,0 +1,47 @@
+using Skep.Docker.Access;
+using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Volumes;
+
+namespace Skep.Simulation.Deployments.Names;
+
+/// <summary>A bug in how the managers resolve a limited user's names. This base class injects none.</summary>
+internal class NameMutant : VolumeMutant
+{
+    public static IReadOnlyDictionary<string, Func<Mutant>> Kinds { get; } = new Dictionary<string, Func<Mutant>>
+    {
+        ["TrustsConfigNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "configs"),
+        ["TrustsSecretNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "secrets"),
+        ["TrustsFeedingVolumes"] = () => new Trusts(Invariant.AdminsFeed, request => Mounts(request, "home_data")),
+        ["TrustsIndirectFeeds"] = () => new Trusts(Invariant.AdminsFeed, request => Mounts(request, "home_plugins")),
+        ["TrustsVolumeNames"] = () => new Trusts(Invariant.Private, request => Mounts(request, "home_media")),
+        ["TrustsShareNames"] = () => new Trusts(Invariant.Private, request => Mounts(request, "home_share")),
+        ["TrustsTemplates"] = () => new Trusts(Invariant.Private, request => request.Body.Contains(".Service.Labels")),
+        ["TrustsSubnets"] = () => new Trusts(Invariant.Restartable, request => request.Path == "/networks/create"),
+        [nameof(ForgetsVolumeOptions)] = () => new ForgetsVolumeOptions(),
+    };
+
+    private static bool Mounts(ApiRequest request, string volume) =>
+        request.Path == "/services/create" && request.Body.Contains($"\"{volume}\"", StringComparison.Ordinal);
+
+    /// <summary>The managers take such a request for an admin's.</summary>
+    private sealed class Trusts(string breaks, Func<ApiRequest, bool> isMeant) : NameMutant
+    {
+        public override string Breaks => breaks;
+
+        public override Task<ApiResponse> SendAsync(ApiRequest request, Func<ApiRequest, Task<ApiResponse>> next) =>
+            next(isMeant(request) ? request with { Permit = Permit.All } : request);
+    }
+
+    /// <summary>Only the present specs say which volumes have options.</summary>
+    private sealed class ForgetsVolumeOptions : NameMutant
+    {
+        public override string Breaks => Invariant.Private;
+
+        public override async Task<ApiResponse> SendAsync(ApiRequest request, Func<ApiRequest, Task<ApiResponse>> next)
+        {
+            if (Mounts(request, "home_media"))
+                await next(new("DELETE", "/configs/home_media.volume-options"));
+            return await next(request);
+        }
+    }
+}

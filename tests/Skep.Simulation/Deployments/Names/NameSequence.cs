@@ -1,0 +1,139 @@
+using Skep.Docker.Access;
+using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Users;
+using Skep.Simulation.Deployments.Volumes;
+using Skep.Simulation.Engine;
+using Skep.Stacks.Engine;
+
+namespace Skep.Simulation.Deployments.Names;
+
+/// <summary>An admin deploys and rolls back a project with host access. A deployer and an operator act before and between.</summary>
+internal sealed class NameSequence
+{
+    private const int Steps = 12;
+
+    private static readonly Permit[] s_limited = [Permit.Parse($"deployer:{HomeFile.Name}"), Permit.Parse("operator")];
+
+    private readonly EventLoop _loop = new();
+    private readonly FaultCount _counts = new();
+    private readonly int _seed;
+    private readonly Random _random;
+    private readonly NameMutant _mutant;
+    private readonly SimulatedCluster _cluster;
+    private readonly VolumeWorld _world;
+    private readonly NameReferee _referee;
+
+    /// <summary>By the number of their release.</summary>
+    private readonly Dictionary<int, HomeFile> _released = [];
+    private HomeFile _file = new(1);
+    private int _lastVersion = 1;
+
+    public NameSequence(int seed, NameMutant mutant, TextWriter? trace = null)
+    {
+        (_seed, _random, _mutant) = (seed, new Random(seed), mutant);
+        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace));
+        mutant.Attach(_cluster);
+        _world = new(_cluster, isStock: false, mutant, Violate);
+        _referee = new(_cluster, Violate);
+    }
+
+    public SequenceResult Run()
+    {
+        _loop.RunToEnd(LiveAsync, TimeSpan.FromHours(6));
+        return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--names" };
+    }
+
+    private async Task LiveAsync()
+    {
+        await _cluster.StartAsync();
+        _cluster.ContainerStarting += _referee.CheckStart;
+        if (_random.Next(2) == 0)
+            await UserOf(Pick(s_limited)).PlantAsync(_file, _random);
+        await DeployAsync(_file, Permit.All);
+        for (var step = 0; step < Steps; step++)
+        {
+            await StepAsync(Pick(s_limited));
+            await _loop.Delay(TimeSpan.FromSeconds(15));
+        }
+        await UserOf(s_limited[0]).TakeAddressesAsync();
+        var probe = await _world.Api.SendAsync(new("POST", "/networks/create", """{"Name":"next","Driver":"overlay"}"""));
+        await _loop.Delay(TimeSpan.FromSeconds(5));
+        if (!probe.IsSuccess || _cluster.State.Networks.Values.Single(network => network.Spec.Annotations.Name == "next").Ipam is null)
+            Violate(Invariant.Restartable, "the admin's next network gets no subnet");
+    }
+
+    private Task StepAsync(Permit limited) => _random.Next(12) switch
+    {
+        0 or 1 => DeployAsync(_file with { Version = ++_lastVersion, HasMedia = _random.Next(2) == 0 }, Permit.All),
+        2 or 3 => RollBackAsync(),
+        4 or 5 or 6 => UserOf(limited).PlantAsync(new(_random.Next(1, _lastVersion + 2)), _random),
+        7 or 8 => UserOf(limited).MountAsync(_random),
+        9 => ChangeAsync(limited),
+        10 => SteerAsync(),
+        _ => DeployAsync(_file with { Page = _cluster.NewId() }, limited),
+    };
+
+    private async Task ChangeAsync(Permit limited)
+    {
+        await UserOf(limited).ChangeAsync($"{HomeFile.Name}_{Pick(["app", "installer", "web", "worker"])}");
+        await _loop.Delay(TimeSpan.FromSeconds(15));
+        await DeployAsync(_file, Permit.All);
+    }
+
+    private async Task SteerAsync()
+    {
+        await UserOf(s_limited[0]).SteerAsync();
+        Require(await RunAsync("deploy home_v2", Permit.All,
+            (engine, options) => engine.DeployAsync(HomeFile.Neighbour, options, default)));
+        await UserOf(s_limited[0]).SteerAsync();
+    }
+
+    private async Task DeployAsync(HomeFile file, Permit permit)
+    {
+        Require(await RunAsync($"deploy {file}", permit, async (engine, options) =>
+        {
+            await engine.DeployAsync(file.ToDeployment(), options, default);
+            _released[(await engine.ReleasesAsync(HomeFile.Name, default)).Current!.Number] = file;
+        }));
+        (_file, _referee.HasShare) = (file, file.HasMedia);
+    }
+
+    /// <summary>It may be refused before it changes anything, since a release stores no secret.</summary>
+    private async Task RollBackAsync()
+    {
+        var (release, before) = (Pick([.. _released.Keys]), _cluster.FindService("home_app")!.SpecVersion.Index);
+        var rollback = await RunAsync($"rollback --to {release}", Permit.All,
+            (engine, options) => engine.RollBackAsync(HomeFile.Name, release, options, default));
+        if (rollback.Outcome == Outcome.Succeeded)
+            (_file, _referee.HasShare) = (_released[release], _released[release].HasMedia);
+        else if (!rollback.Error.StartsWith("cannot ", StringComparison.Ordinal)
+            && !rollback.Error.Contains("has no release", StringComparison.Ordinal))
+            Require(rollback);
+        else if (_cluster.FindService("home_app")!.SpecVersion.Index != before)
+            Violate(Invariant.Finishes, $"a refused rollback has changed home_app: {rollback.Error}");
+    }
+
+    private async Task<VolumeProcess> RunAsync(string name, Permit permit, Func<DeployEngine, DeployOptions, Task> command)
+    {
+        var process = new VolumeProcess(_world, $"{name} as {permit}") { Permit = permit };
+        await process.RunAsync((context, _) => command(new(context.Deploy), new() { Timeout = context.Timeout }));
+        _counts.Add($"{name.Split(' ')[0]} as {permit}: {process.Outcome}".ToLowerInvariant());
+        return process;
+    }
+
+    private LimitedUser UserOf(Permit permit) => new(_cluster, permit, request => _mutant.SendAsync(request, _world.Api.SendAsync));
+
+    private void Require(VolumeProcess process)
+    {
+        if (process.Outcome != Outcome.Succeeded)
+            Violate(Invariant.Finishes, process.Error);
+    }
+
+    private void Violate(string invariant, string message)
+    {
+        if (_mutant.Counts(invariant))
+            _loop.Fail(invariant, message);
+    }
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+}
