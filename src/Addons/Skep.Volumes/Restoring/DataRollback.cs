@@ -100,7 +100,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     private string? KeptMigration(Release target, ReleaseHistory history, HashSet<string> replaced)
     {
         var kept = (target.Content?.Services ?? []).SelectMany(service => service.Spec.TaskTemplate.WrittenSources())
-            .Where(source => Volumes.Count > 0 && !source.StartsWith('/') && !replaced.Contains(source)).Distinct().ToList();
+            .Where(source => Volumes.Count > 0 && !MountStorage.IsSystemPath(source)).Select(Departure.StorageOf)
+            .Except(replaced.Select(volume => SavedFolder.Parse(volume)?.Path ?? volume)).ToList();
         return kept.Count > 0 && Migration.Of(history, restored: null).Find(one => one.Release > history.OriginOf(target)) is { } later
             ? $"whatever the migration {later.Job} of release {later.Release} has changed in {string.Join(", ", kept)} stays, "
                 + $"and release {target.Number} may not work with that"

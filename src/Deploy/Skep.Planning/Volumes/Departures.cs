@@ -51,9 +51,11 @@ public static class Departures
     /// <returns>Null if there is none.</returns>
     public static VolumeRecord? RecordOf(string project, Mount mount, ClusterFacts cluster)
     {
-        // A local volume has a storage record too if a service with a copy on each node has left it.
+        // A local volume has a storage record too if a service with a copy on each node has left it, or may have.
         var storage = cluster.StorageRecords.GetValueOrDefault(Departure.NameOf(project, mount.Source));
-        return VolumeRecord.AppliesTo(mount) && storage?.Left is null ? cluster.VolumeRecords.GetValueOrDefault(mount.Source) : storage;
+        return VolumeRecord.AppliesTo(mount) && storage is null or { Left: null, Doubt: VolumeDoubt.None }
+            ? cluster.VolumeRecords.GetValueOrDefault(mount.Source)
+            : storage;
     }
 
     /// <summary>Storage to which only a restored state has returned was abandoned already, and needs no flag again.</summary>

@@ -192,6 +192,15 @@ internal sealed class StorageSequence
     private async Task RestoreStateAsync()
     {
         (var state, _used) = Pick(_states);
+        // A deployment may come before the leader has asked the nodes.
+        if (_random.Next(3) == 0)
+        {
+            var restoring = RestoreAsync(state);
+            await _loop.Delay(TimeSpan.FromSeconds(3));
+            Require(await DeployAsync(_file));
+            await restoring;
+            return;
+        }
         await RestoreAsync(state);
         if (_random.Next(2) == 0)
             CheckAdvice(await DeployAsync(_file with { Storage = Pick(_used) }));
