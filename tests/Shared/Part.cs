@@ -24,6 +24,7 @@ internal enum Part
     Migration, // from stock managers and back
     Operations, // an operator's day, and a cluster's whole life
     Proxy, // the reverse proxy with real programs and under load
+    Rotation, // new keys for the API and the mesh, on whole machines
     Scale, // large simulated clusters, and managers under faults
     Tutorial, // the tutorial, the first deployment and the macOS archives
     Upgrade2, // from release 0.2.0

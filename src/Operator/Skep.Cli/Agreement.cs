@@ -10,8 +10,14 @@ internal static class Agreement
     {
         if (Console.IsInputRedirected)
             throw new CommandException("cannot ask for confirmation: stdin is not a terminal. Use --yes");
-        Console.Error.Write("Continue? [y/N] ");
-        if (Console.ReadLine()?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
+        if (!IsGiven("Continue?"))
             throw new CommandException("canceled, nothing was changed");
+    }
+
+    /// <summary>For offers, which the user may decline without an error.</summary>
+    public static bool IsGiven(string question)
+    {
+        Console.Error.Write($"{question} [y/N] ");
+        return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 }

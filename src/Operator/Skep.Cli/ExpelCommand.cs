@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Skep.Cli.Hosts;
 using Skep.Client;
+using Skep.Hosts;
 using Skep.Operations.Clusters;
 
 namespace Skep.Cli;
@@ -31,21 +33,23 @@ internal static class ExpelCommand
             Description = "Node name or ID. Omit it if the node was already removed",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var json = CommonOptions.Json();
-        var dryRun = CommonOptions.DryRun();
+        var options = new HostOptions();
         var command = new Command("expel", """
             Remove a compromised manager, and rotate the keys that it knew. This replaces the root CA, all node
             certificates, both join tokens and the unlock key. Containers keep running. What you must replace
-            yourself, such as secrets, is listed at the end.
+            yourself, such as secrets, is listed at the end. On a terminal, it asks first, and then offers to run
+            'skep cluster rotate-keys'.
 
             Examples:
               skep node expel db3         demote and remove db3, then rotate the keys
               skep node expel             rotate the keys after a node was removed
-            """) { node, json, dryRun };
+            """) { node, options.Json, options.DryRun, options.Yes, options.File };
+        options.Ssh.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var expel = new ExpelOperation(arguments.Context(), api, arguments.GetValue(node));
+            var (context, name) = (arguments.Context(), arguments.GetValue(node));
+            var expel = new ExpelOperation(context, api, name);
             if (arguments.IsDryRun())
             {
                 var changes = await expel.PlanAsync(cancellation);
@@ -53,12 +57,26 @@ internal static class ExpelCommand
                 Confirmation.ReportDryRun();
                 return;
             }
+            // Scripts have always run it without --yes.
+            var asks = !Console.IsInputRedirected && !arguments.IsConfirmed();
+            if (asks)
+            {
+                context.Report($"This will:\n  {string.Join("\n  ", await expel.PlanAsync(cancellation))}");
+                context.Confirm();
+            }
             var result = await expel.RunAsync(cancellation);
-            Console.WriteLine(arguments.IsJson()
-                ? ToJson(arguments.GetValue(node), result).ToJsonString()
-                : string.Join('\n', Advice(result.Secrets)));
+            Console.WriteLine(arguments.IsJson() ? ToJson(name, result).ToJsonString() : string.Join('\n', Advice(result.Secrets)));
+            if (asks && !arguments.IsJson() && options.RequestOf(arguments) is var request && HasHostKeys(request.File, result.ClusterId)
+                && Agreement.IsGiven("Plan the rotation of the API's CA and the WireGuard keys now?"))
+                await RotateKeysOperation.RunAsync(context, new(request) { Expelled = result.Host }, cancellation);
+            else
+                context.Report(RotationAdvice(result.Host));
         });
     }
+
+    internal static string RotationAdvice(SshTarget? removed) =>
+        "The CA of the Docker API and the WireGuard keys are not rotated yet. If you use TLS access or the mesh, "
+        + $"{(removed is null ? "" : $"remove {removed} from cluster.yaml, and ")}run: {RotateKeysOperation.Command}";
 
     internal static JsonObject ToJson(string? node, ExpelResult result) => new()
     {
@@ -81,6 +99,18 @@ internal static class ExpelCommand
             yield return $"  {own.Key}";
         yield return "  credentials in the environment and configs of services, and in backups stored on that host";
         yield return "The keys of encrypted overlay networks rotate automatically within 36 hours.";
-        yield return "The CA of the Docker API is not rotated. If you use TLS access, limit port 2376 to known addresses.";
+    }
+
+    /// <summary>The file in this folder may be that of another cluster.</summary>
+    private static bool HasHostKeys(string file, string clusterId)
+    {
+        try
+        {
+            return ClusterFile.Open(file) is var spec && spec.ClusterId == clusterId && RotateKeysOperation.HasKeys(spec);
+        }
+        catch (CommandException)
+        {
+            return false;
+        }
     }
 }

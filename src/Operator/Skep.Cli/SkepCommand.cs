@@ -118,7 +118,7 @@ internal static class SkepCommand
             NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(), RecoverCommand.Create(host),
             ExchangeCommands.Adopt(), ExchangeCommands.Return(),
             RebalanceCommand.Create(host), PackingCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
-            NetworksCommand.Create(host), PlanCommand.Create(),
+            NetworksCommand.Create(host), PlanCommand.Create(), RotateKeysCommand.Create(host),
         };
         foreach (var hidden in StorageCommands.CreateHidden(host))
             command.Add(hidden);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Skep.Hosts.Network;
+using Skep.Hosts.Rotation;
 using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts;
@@ -85,6 +86,9 @@ public sealed record HostFacts
     /// <summary>Whether skepd's settings name the certificates of <see cref="SkepdTls"/>.</summary>
     public bool SkepdServesTls { get; init; }
 
+    /// <summary>Null unless a rotation of the keys is under way, or was interrupted.</summary>
+    public RotationMark? Rotation { get; init; }
+
     public HostNetwork Network { get; init; } = new();
 
     /// <summary>Null if the host has no runtime wrapper.</summary>
@@ -120,6 +124,7 @@ public sealed record HostFacts
         SkepdTls = output["manager-tls"],
         SkepdServesTls = output.Has("manager-serves"),
         Network = HostNetwork.Parse(output),
+        Rotation = RotationMark.Parse(output["rotation"]),
         Wrapper = WrapperFacts.Parse(output),
         EngineTls = output["engine-tls"],
         SystemImages = output["system-images"]?.Split(' ').Where(tag => tag != "none").ToList(),

@@ -23,6 +23,19 @@ internal static class HostLoop
             throw new CommandException(otherwise);
     }
 
+    /// <param name="problem">Stands before the names of the hosts.</param>
+    /// <exception cref="CommandException">There are failures. Its details have their reasons.</exception>
+    public static void ThrowIfAny(IReadOnlyDictionary<SshTarget, string> failures, string problem)
+    {
+        if (failures.Count > 0)
+        {
+            throw new CommandException($"{problem} {Doctor.Checks.Some(failures.Keys.Select(host => $"{host}"))}")
+            {
+                Details = [.. failures.Select(failure => $"{failure.Key}: {failure.Value}").Order(StringComparer.Ordinal)],
+            };
+        }
+    }
+
     /// <summary>Asks each host something that is answered within seconds.</summary>
     /// <param name="failed">Gets a host that did not answer, and why.</param>
     /// <param name="limit">The time that a host has to answer; null for the usual one.</param>

@@ -16,6 +16,7 @@ public enum HostScript
     InstallSkepd, CertifySkepd, ConfigureSkepd, ShowManagers, SocketTakenAt,
     ReadRecoveryMark, ReadBackup, RestoreCluster, CreateFolders, FinishRecovery,
     InstallMesh, InstallMeshWatchdog, SetPeers, ReachManagers,
+    MarkRotation, FinishRotation, CreateMeshKey, ExpectMeshKey,
     LoadFirewall, RemoveFirewall, EditHostFirewall, RaiseNeighbourLimit,
     InstallWrapperProgram, InstallWrapperScript, ReloadEngine, RemoveWrapperProgram, RemoveWrapperFolder,
     Leave, HoldVolumes, StopManager, RemoveSkep, DeleteData,

@@ -58,8 +58,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             ssh.SendAsync(change.Host.Target, HostScript.EditHostFirewall, [ports.Firewall.Name], ports.Edits, cancellation),
         HostChange.InstallMeshWatchdog => RunAsync(change, HostScript.InstallMeshWatchdog, [], cancellation),
         HostChange.InstallWireGuard => RunAsync(change, HostScript.InstallMesh, [], cancellation),
-        HostChange.SetPeers { Mesh: var mesh } peers => ssh.SendAsync(change.Host.Target, HostScript.SetPeers,
-            [$"{peers.Address}", $"{mesh.Subnet.PrefixLength}", $"{mesh.Mtu}", $"{Mesh.Port}", mesh.Mark], mesh.Text, cancellation),
+        HostChange.SetPeers { Mesh: var mesh } peers =>
+            ssh.SendAsync(change.Host.Target, HostScript.SetPeers, mesh.ArgumentsFor(peers.Address), mesh.Text, cancellation),
         HostChange.SetFirewall { Rules: { } rules } =>
             ssh.SendAsync(change.Host.Target, HostScript.LoadFirewall, [rules.Mark], rules.Text, cancellation),
         HostChange.SetFirewall => RunAsync(change, HostScript.RemoveFirewall, [], cancellation),
@@ -163,7 +163,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     {
         await SendSettingsAsync(change.Host, facts, [], cancellation);
         if (change.Phase == Phase.Manager)
-            await ManagersWorkAsync(managers!, cancellation);
+            await ManagersWorkAsync(clock, managers!, cancellation);
     }
 
     /// <summary>All hosts, whose networks a new cluster's address pool avoids.</summary>
@@ -245,7 +245,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             await InstallSkepdAsync(upgrade.Host.Target, facts, cancellation);
         else
             await Drain!.MaintainAsync(upgrade.Node.Id, () => UpgradeBetweenAsync(upgrade, facts, managers, spec.Between, cancellation), cancellation);
-        await ManagersWorkAsync(managers, cancellation);
+        await ManagersWorkAsync(clock, managers, cancellation);
     }
 
     /// <summary>The upgrade of a machine that will be off for a while: the others must not count on this manager meanwhile.</summary>
@@ -279,7 +279,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)
     {
         await Drain!.MaintainAsync(node.Id, restart, cancellation);
-        await ManagersWorkAsync(managers, cancellation);
+        await ManagersWorkAsync(clock, managers, cancellation);
     }
 
     private async Task RemoveAsync(HostChange.Remove removal, ManagerLink managers, CancellationToken cancellation)
@@ -289,7 +289,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         {
             await ChangeRoleAsync(new HostChange.ChangeRole(removal.Host with { Role = HostRole.Worker }, node), managers, cancellation);
             // Until the others have agreed without it, they need it.
-            await ManagersWorkAsync(managers, cancellation);
+            await ManagersWorkAsync(clock, managers, cancellation);
         }
         await (node.IsReady ? Drain!.RemoveAsync(node.Id, LeaveAsync, cancellation) : LeaveAsync());
         await managers.RemoveAsync(node.Id, cancellation);
@@ -312,7 +312,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         }
     }
 
-    private Task ManagersWorkAsync(ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync(
+    /// <summary>Waits until there is a leader, and all managers are reachable.</summary>
+    public static Task ManagersWorkAsync(TimeProvider clock, ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync(
         clock,
         "timed out waiting for all managers to become reachable. See: docker node ls", async () =>
     {

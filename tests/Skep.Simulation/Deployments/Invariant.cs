@@ -40,6 +40,9 @@ internal static class Invariant
     public const string NoUnaskedLoss = "no machine or volume with data is destroyed unasked";
     public const string Quorum = "no step loses the quorum";
     public const string Matches = "exit 0 means that hosts, machines and add-ons match cluster.yaml";
+    public const string NoFormerKey = "exit 0 of a rotation means that no former key or credential is accepted";
+    public const string Connected = "an interrupted rotation cuts no host off";
+    public const string Undisturbed = "a rotation keeps the users' roles, the nodes' availability, and tasks whose engine does not restart";
 
     public const string Private = "no team reads another's marker, or gets its objects or a host";
     public const string Untouched = "a team's specs, records, volumes, snapshots and tasks change only by its own requests";

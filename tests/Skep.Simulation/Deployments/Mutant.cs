@@ -40,6 +40,9 @@ internal class Mutant
             [nameof(LifecycleMutant.HidesData)] = () => new LifecycleMutant.HidesData(),
             [nameof(LifecycleMutant.HidesUnreachable)] = () => new LifecycleMutant.HidesUnreachable(),
             [nameof(LifecycleMutant.IgnoresLeave)] = () => new LifecycleMutant.IgnoresLeave(),
+            [nameof(RotationMutant.IgnoresHandshakes)] = () => new RotationMutant.IgnoresHandshakes(),
+            [nameof(RotationMutant.KeepsCaFile)] = () => new RotationMutant.KeepsCaFile(),
+            [nameof(RotationMutant.RestartsEngines)] = () => new RotationMutant.RestartsEngines(),
         };
 
     /// <summary>The invariant that must catch it; null for no mutant.</summary>

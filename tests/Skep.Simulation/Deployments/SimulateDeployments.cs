@@ -15,7 +15,8 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--data|--storage|--folders|--owners|--files|--lifecycle|--tenants|--names]
+                                      [--nodes|--volumes|--data|--storage|--folders|--owners|--files|--lifecycle|--rotation
+                                       |--tenants|--names]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -29,6 +30,7 @@ internal static class SimulateDeployments
           --files        run the life of a database that gets from a single file into a folder
           --folders      run backups, restores and recoveries of host folders
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
+          --rotation     run skep cluster rotate-keys, with kills and failures
           --tenants      run the commands and requests of two deployers and a namespace
           --names        run an admin's deployments with host access, beside a deployer and an operator
           --keep-going   report every sequence that fails, not only the first
@@ -52,7 +54,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--folders" or "--names" => (kind = args[i]).Length > 0,
+                "--folders" or "--names" or "--rotation" => (kind = args[i]).Length > 0,
                 "--nodes" or "--volumes" or "--data" or "--storage" or "--owners" or "--files" or "--lifecycle" or "--tenants" =>
                     (kind = args[i]).Length > 0,
                 _ => false,
@@ -77,6 +79,7 @@ internal static class SimulateDeployments
                 "--folders" => new Folders.FolderMutant(),
                 "--files" => new Files.FileMutant(),
                 "--lifecycle" => new LifecycleMutant(),
+                "--rotation" => new RotationMutant(),
                 "--tenants" => new TenantMutant(),
                 "--names" => new Names.NameMutant(),
                 _ => null,
@@ -95,6 +98,7 @@ internal static class SimulateDeployments
         Names.NameMutant ofNames => new Names.NameSequence(seed, ofNames, trace).Run(),
         StorageMutant ofStorage => new StorageSequence(seed, ofStorage, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
+        RotationMutant ofKeys => new RotationSequence(seed, ofKeys, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),
         TenantMutant ofTeams => new TenantSequence(seed, ofTeams, trace).Run(),
         _ => new Sequence(seed, mutant, trace).Run(),

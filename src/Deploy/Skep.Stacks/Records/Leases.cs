@@ -34,6 +34,10 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     public Task LockHelpersAsync(string stack, TimeSpan timeout, CancellationToken cancellation) =>
         AcquireAsync(new(context, "stack", stack), timeout, cancellation);
 
+    /// <summary>Locks the keys on the hosts for a rotation. It waits only for a holder that has died.</summary>
+    public Task LockClusterKeysAsync(CancellationToken cancellation) =>
+        AcquireAsync(new(context, "cluster", "keys"), TimeSpan.Zero, cancellation);
+
     public Task LockNodeAsync(string id, TimeSpan timeout, CancellationToken cancellation) =>
         AcquireAsync(new(context, "node", id), timeout, cancellation);
 

@@ -63,7 +63,7 @@ public static class AccessPlan
     private static bool HasSkepd(ClusterSpec spec, HostSpec host, HostFacts facts) =>
         !spec.HasStockManagers && (host.Role == HostRole.Manager || facts.SkepdTls is not null);
 
-    private static CaFile FileOf(HostSpec host, HostFacts facts) =>
+    internal static CaFile FileOf(HostSpec host, HostFacts facts) =>
         host.Role == HostRole.Manager && !Versions.IsOlder(facts.SkepVersion ?? ReplicatedSince, than: ReplicatedSince) ? CaFile.Copy : CaFile.Everyone;
 
     private static bool UsesFile(ClusterSpec spec, HostSpec host, HostFacts facts) =>

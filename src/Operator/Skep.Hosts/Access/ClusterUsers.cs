@@ -48,6 +48,44 @@ public sealed class ClusterUsers(DockerApi api)
     public Task SetFileHostsAsync(IEnumerable<string> hosts, CancellationToken cancellation) =>
         ChangeAsync(labels => labels[UserList.FileHostsLabel] = string.Join(' ', hosts), cancellation);
 
+    /// <summary>
+    /// Stores a new CA. All credentials name the former one, and whoever has issued them may have a copy, so they end in the
+    /// same write. Each user stays listed with an expired one, which keeps the role for the next grant.
+    /// </summary>
+    public async Task ReplaceAuthorityAsync(DateTimeOffset now, CancellationToken cancellation)
+    {
+        var (authority, key) = Certificates.Authority(now);
+        // A key without its CA is ignored, so it comes first.
+        await ReplaceAsync(UserList.KeyConfigName, authority + key, _ => { }, cancellation);
+        await ReplaceAsync(UserList.ConfigName, authority, labels =>
+        {
+            foreach (var grant in new UserList(labels).Users.Select(Grant.Of))
+                labels[UserList.LabelOf(grant.Name)] = Credential.Issue(grant, now.AddDays(-grant.Days)).Listed;
+        }, cancellation);
+    }
+
+    /// <summary>Stock managers cannot change a config's data. If the list is lost in between, it is read from the hosts again.</summary>
+    private async Task ReplaceAsync(string name, string text, Action<Dictionary<string, string>> relabel, CancellationToken cancellation)
+    {
+        void Change(Types.ConfigSpec spec)
+        {
+            spec.Data = Encoding.UTF8.GetBytes(text);
+            relabel(spec.Labels ??= []);
+        }
+        var present = await FindAsync(name, cancellation);
+        if (present is not null && await api.IsSkepAsync(cancellation))
+        {
+            await api.ConfigRecords.UpdateAsync(name, Change, cancellation);
+            return;
+        }
+        if (present is not null)
+            await api.Configs.EnsureDeletedAsync(present.ID, cancellation);
+        var replacement = present?.Spec ?? new() { Name = name };
+        Change(replacement);
+        if (!await api.ConfigRecords.TryCreateAsync(replacement, cancellation))
+            throw new CommandException($"another command has just created the config {name}");
+    }
+
     private static string TextOf(Types.Config config) => config.Spec.Data is [_, ..] data
         ? Encoding.UTF8.GetString(data)
         : throw new CommandException("only admins can manage access");

@@ -5,7 +5,12 @@ namespace Skep.Hosts.Access;
 
 /// <summary>What a user is to have.</summary>
 /// <param name="Days">Until the credential expires.</param>
-public sealed record Grant(string Name, Permit Permit, bool HasToken, int Days);
+public sealed record Grant(string Name, Permit Permit, bool HasToken, int Days)
+{
+    /// <summary>What a user was granted.</summary>
+    public static Grant Of(ApiUser user) =>
+        new(user.Name, user.Permit, user.HasToken, Math.Max(1, (user.Certificate.NotAfter - user.Certificate.NotBefore).Days));
+}
 
 /// <summary>What skep access grant was told. Null stands for an option that was left out, which keeps its value.</summary>
 public sealed partial record GrantRequest(string Name)
@@ -42,7 +47,7 @@ public sealed partial record GrantRequest(string Name)
         if (former is null && users.Users.Count >= MaxUsers)
             throw new CommandException(
                 $"the limit of {MaxUsers} users is reached. List them with 'skep access ls', and revoke those who no longer need access");
-        var formerDays = former is null ? DefaultDays : Math.Max(1, (former.Certificate.NotAfter - former.Certificate.NotBefore).Days);
+        var formerDays = former is null ? DefaultDays : Grant.Of(former).Days;
         return new(Name, PermitAfter(former?.Permit), HasToken ?? former?.HasToken ?? false, Days ?? formerDays);
     }
 

@@ -42,6 +42,7 @@ public static class Checks
         new("unencrypted traffic", false, ExposureChecks.ClearText),
         new("WireGuard peers and firewall rules", true, ExposureChecks.Members),
         new("TLS users", true, ExposureChecks.Users),
+        new("rotation of the keys", true, RotationChecks.Find),
         new("project isolation", false, IsolationChecks.Find),
         new("advertised addresses", false, NetworkChecks.Addresses),
         new("free addresses in subnets", false, NetworkChecks.Subnets),

@@ -14,6 +14,9 @@ public sealed record HostNetwork
     /// <summary>Its address in the mesh; null until it has one.</summary>
     public IPAddress? Address { get; init; }
 
+    /// <summary>The address at which ssh has reached it; null if it has no key.</summary>
+    public IPAddress? SshAddress { get; init; }
+
     /// <summary>That of the mesh; null until it has an address.</summary>
     public int? Mtu { get; init; }
 
@@ -41,6 +44,7 @@ public sealed record HostNetwork
     {
         Key = output["mesh-key"] is { } key && MeshPeer.IsKey(key) ? key : null,
         Address = IPAddress.TryParse(output.Items("mesh-self").FirstOrDefault(), out var address) ? address : null,
+        SshAddress = IPAddress.TryParse(output["ssh-address"], out var reached) ? reached : null,
         Mtu = HostOutput.Count(output.Items("mesh-self").ElementAtOrDefault(1)),
         Mark = output["mesh-mark"],
         Peers = [.. output.Items("mesh-peers", ';').Select(MeshPeer.Parse).OfType<MeshPeer>()],

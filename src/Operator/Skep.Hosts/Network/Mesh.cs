@@ -38,6 +38,13 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
 
     public string Mark => field ??= Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)));
 
+    /// <summary>The same mesh after a host has changed its key.</summary>
+    public Mesh WithKey(string host, string key) => new(Subnet, Mtu,
+        [.. Peers.Select(peer => peer.Host == host ? peer with { Key = key } : peer).OrderBy(peer => peer.Key, StringComparer.Ordinal)]);
+
+    /// <summary>Those of <see cref="HostScript.SetPeers"/> on the host with this address.</summary>
+    internal string[] ArgumentsFor(IPAddress? address) => [$"{address}", $"{Subnet.PrefixLength}", $"{Mtu}", $"{Port}", Mark];
+
     /// <summary>
     /// The hosts that have a key, and those that the managers know and that did not answer. A host that has left cluster.yaml
     /// stays until its node is removed.
@@ -55,8 +62,11 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
         var nodes = seen.Nodes.Select(node => node.Address).ToHashSet();
         var listed = spec.Hosts.Select(host => host.Target.ToString()).ToHashSet();
         var leaving = seen.Nodes.Select(node => node.Host).Where(host => !listed.Contains(host ?? "")).ToHashSet();
-        var peers = known.FindAll(peer => !keys.Contains(peer.Key)
-            && (silent.Contains(peer.Host) || leaving.Contains(peer.Host) || nodes.Contains(peer.Address.ToString())));
+        // During a rotation the managers may know a host by its former key, or by both.
+        var held = answering.Select(host => host.Facts.Network.Address).ToHashSet();
+        var peers = known.Where(peer => !keys.Contains(peer.Key) && (silent.Contains(peer.Host)
+                || (!held.Contains(peer.Address) && (leaving.Contains(peer.Host) || nodes.Contains(peer.Address.ToString())))))
+            .DistinctBy(peer => (peer.Host, peer.Address)).ToList();
 
         var taken = known.Select(peer => peer.Address).Concat(answering.Select(host => host.Facts.Network.Address).OfType<IPAddress>()).ToHashSet();
         foreach (var (host, facts) in answering.OrderBy(host => host.Facts.Network.Key, StringComparer.Ordinal))

@@ -7,7 +7,8 @@ docker="docker -H unix://$socket"
 daemon_json=/etc/docker/daemon.json
 firewall_rules=/etc/skep/firewall.nft
 wrapper_home=/usr/local/lib/skep-wrapper
-# Followed by .key, .conf and .mark.
+rotation_mark=/etc/skep/rotation
+# Followed by .key, .conf and .mark, and by .next for the key that a rotation has created.
 wireguard=/etc/wireguard/skep0
 
 fail() { echo "$*" >&2; exit 1; }

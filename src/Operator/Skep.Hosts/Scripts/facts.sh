@@ -31,6 +31,7 @@ inspect_facts() {
     fi
     { ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | grep . || echo none; } | words system-images
     echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
+    echo "rotation=$(cat $rotation_mark 2>/dev/null)"
     devices | awk '$1 !~ /^(docker|veth|br-|skep0$)/ { print $2 }' | words addresses
     ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | words routes
     (PATH=$PATH:/usr/sbin:/sbin; has iptables) || echo "iptables=none"
@@ -59,11 +60,20 @@ devices() {
     done
 } 2>/dev/null
 
+# Prints the address of this host that ssh has connected to. sudo removes the variable, so it is read from an ancestor.
+ssh_address() {
+    pid=$$
+    while [ "${pid:-0}" -gt 1 ] && ! tr '\0' '\n' <"/proc/$pid/environ" | awk '/^SSH_CONNECTION=/ { print $3 }' | grep .; do
+        pid=$(awk '/^PPid:/ { print $2 }' "/proc/$pid/status")
+    done
+} 2>/dev/null
+
 # For HostNetwork. A mark counts only while the interface or the table is there, and will be after a reboot. Only managers
 # list the peers.
 inspect_network() {
     if [ -s $wireguard.key ]; then
         echo "mesh-key=$(wg pubkey <$wireguard.key 2>/dev/null)"
+        echo "ssh-address=$(ssh_address)"
         echo "mesh-self=$(sed -n 's/^# self //p' $wireguard.conf 2>/dev/null)"
         ! wg show skep0 public-key >/dev/null 2>&1 || ! systemctl is-enabled --quiet wg-quick@skep0 ||
             ! mesh_is_as_written || echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"

@@ -79,16 +79,20 @@ END
 }
 
 # Standard input is Mesh.Text. The arguments are the host's address, the subnet's prefix length, the MTU, the port and
-# the mark. Peers that stay keep their sessions.
+# the mark. With a sixth, it does nothing unless that is the present mark. Peers that stay keep their sessions.
 set_peers() {
     set -e
     order=/etc/systemd/system/$tunnel.service.d/skep.conf
     mkdir -p "${order%/*}"
     exec 9>$wireguard.lock; flock 9
+    [ -z "$6" ] || [ "$(cat $wireguard.mark)" = "$6" ] || return 0
     [ -s $order ] || { printf '[Unit]\nBefore=docker.service skepd.service\n' >$order; systemctl daemon-reload; }
     umask 077
     cat >$wireguard.peers
     [ "$(sha256 <$wireguard.peers)" = "$5" ] || fail "the list of WireGuard peers arrived incomplete"
+    if [ -s $wireguard.next ] && grep -qxF "PublicKey = $(wg pubkey <$wireguard.next)" $wireguard.peers; then
+        mv $wireguard.next $wireguard.key
+    fi
     former=$(sed -n 's/^# self //p' $wireguard.conf 2>/dev/null || true)
     {
         printf '# Written by skep apply, from cluster.yaml.\n# self %s %s\n' "$1" "$3"

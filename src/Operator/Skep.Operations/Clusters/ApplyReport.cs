@@ -17,8 +17,13 @@ internal sealed class ApplyReport(OperationContext context, ClusterSpec spec)
     /// <param name="host">Null for the cluster as a whole.</param>
     public void Step(SshTarget? host, string text)
     {
-        if (host is not null && spec.Size > FewHosts && spec.Managers.All(manager => manager.Target != host))
-            return;
+        if (host is null || spec.Size <= FewHosts || spec.Managers.Any(manager => manager.Target == host))
+            Line(host, text);
+    }
+
+    /// <summary>A step that is reported in a cluster of any size.</summary>
+    public void Line(SshTarget? host, string text)
+    {
         lock (context.Output)
             context.Report(FormattableString.Invariant($"{Elapsed.TotalSeconds,6:0.0}  {$"{host}".PadRight(_width)}  {text}"));
     }

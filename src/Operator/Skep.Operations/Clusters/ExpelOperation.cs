@@ -4,7 +4,13 @@ namespace Skep.Operations.Clusters;
 
 /// <param name="IsRootRotated">False if the rotation still waits for nodes that are down.</param>
 /// <param name="Secrets">The names of those that the node could read.</param>
-public sealed record ExpelResult(bool IsUnlockKeyRotated, bool IsRootRotated, IReadOnlyList<string> Secrets);
+public sealed record ExpelResult(bool IsUnlockKeyRotated, bool IsRootRotated, IReadOnlyList<string> Secrets)
+{
+    public string ClusterId { get; init; } = "";
+
+    /// <summary>The removed node's name in cluster.yaml; null if it had none.</summary>
+    public SshTarget? Host { get; init; }
+}
 
 /// <summary>Removes a manager that is no longer trusted, and replaces the root CA, the join tokens and the unlock key.</summary>
 /// <param name="name">The node; null if it is removed already.</param>
@@ -38,9 +44,11 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
 
     public async Task<ExpelResult> RunAsync(CancellationToken cancellation)
     {
+        var host = name is null ? null : Hosts.NodeFacts.From(await FindAsync(name, cancellation)).Host;
         if (name is not null)
             await RemoveAsync(name, cancellation);
-        var isLocked = (await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers;
+        var cluster = await api.Swarm.GetAsync(cancellation);
+        var isLocked = cluster.Spec.EncryptionConfig.AutoLockManagers;
         foreach (var effect in await EffectsOnTokensAsync(cancellation))
             context.Report($"the rotation will {effect}");
         await api.Swarm.RotateAsync(unlockKey: isLocked, cancellation);
@@ -52,7 +60,11 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
             ? "rotated the root CA and all node certificates"
             : "the root CA rotation is waiting for nodes that are down. Start them, or remove them with docker node rm");
         var secrets = await api.Secrets.ListAsync(cancellation);
-        return new(isLocked, isRotated, [.. secrets.Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal)]);
+        return new(isLocked, isRotated, [.. secrets.Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal)])
+        {
+            ClusterId = cluster.ID,
+            Host = host is null ? null : SshTarget.Parse(host),
+        };
     }
 
     private async Task<Types.Node> FindAsync(string node, CancellationToken cancellation) =>

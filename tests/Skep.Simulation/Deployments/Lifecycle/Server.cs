@@ -38,6 +38,8 @@ internal sealed class Server(SimulatedHost host, int number)
     /// <summary>The file of an unfinished recovery; null if there is none.</summary>
     public string? RecoveryMark { get; set; }
 
+    public ServerKeys Keys => field ??= new(this);
+
     public bool IsMember => host.NodeId.Length > 0;
 
     public bool AnswersAsSkepd => IsOn && Skepd is not null && !IsSkepdDown && !IsEngineRestarting;

@@ -26,10 +26,16 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
     /// <returns>The script's output.</returns>
     public async Task<string> RunAsync(string script, IReadOnlyList<string> arguments, Stream? input)
     {
+        if (mutant is RotationMutant.RestartsEngines && HostScripts.Identify(script) == HostScript.CreateMeshKey)
+            await RestartEngineAsync();
+        if (server.Keys.Run(HostScripts.Identify(script), arguments, input, datacenter, mutant) is { } output)
+            return output;
         switch (HostScripts.Identify(script))
         {
             case HostScript.InspectFacts:
-                return Facts();
+                return Facts() + server.Keys.Facts;
+            case null when script.StartsWith("cat /etc/docker/daemon.json", StringComparison.Ordinal):
+                return "";
             case HostScript.FindData:
                 return string.Concat(server.Data.Where(_ => !Cluster.DeniesVolumes).Select(copy => $"volume {copy.Name} -\n"));
             case HostScript.InspectInstallation:
@@ -53,6 +59,15 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
         {
             case HostScript.InstallEngine when arguments is [var version, "", _]:
                 await InstallEngineAsync(version.Length > 0 ? $"{version}.0" : DefaultEngine);
+                break;
+            case HostScript.ServeEngine:
+                using (var archive = new MemoryStream())
+                {
+                    input!.CopyTo(archive);
+                    await RestartEngineAsync();
+                    archive.Position = 0;
+                    server.Keys.CertifyEngine(archive);
+                }
                 break;
             case HostScript.InstallSkepd:
                 await InstallSkepdAsync(VersionIn(input!));
@@ -119,16 +134,21 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
     private async Task InstallEngineAsync(string version)
     {
         await Cluster.Loop.Delay(Cluster.Between(1, 20));
-        if (server.IsMember && server.Engine != version && !server.IsEngineRestarting)
-        {
-            datacenter.Disrupt(server, "restarts its engine", isForGood: false, () => server.IsEngineRestarting = true);
-            Cluster.Loop.Start(server.Host.PowerOffAsync);
-            await Cluster.Loop.Delay(Cluster.Between(1, 20));
-            server.IsEngineRestarting = false;
-            if (server.IsMember)
-                await server.Host.BootAsync();
-        }
+        if (server.Engine != version)
+            await RestartEngineAsync();
         server.Engine = version;
+    }
+
+    private async Task RestartEngineAsync()
+    {
+        if (!server.IsMember || server.IsEngineRestarting)
+            return;
+        datacenter.Disrupt(server, "restarts its engine", isForGood: false, () => server.IsEngineRestarting = true);
+        Cluster.Loop.Start(server.Host.PowerOffAsync);
+        await Cluster.Loop.Delay(Cluster.Between(1, 20));
+        server.IsEngineRestarting = false;
+        if (server.IsMember)
+            await server.Host.BootAsync();
     }
 
     private async Task InstallSkepdAsync(string version)

@@ -95,9 +95,11 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
 
         Subject? UserChangeIn(Wire.UpdateConfigRequest update)
         {
-            if (store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId))?.Spec.Annotations is not { Name: UserList.ConfigName } present)
+            if (store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId))?.Spec is not { Annotations.Name: UserList.ConfigName } present)
                 return null;
-            var (old, now) = (new UserList(present.Labels), new UserList(update.Spec?.Annotations?.Labels));
+            if (update.Spec is { Data.IsEmpty: false } wanted && wanted.Data != present.Data)
+                return new("swarm", "", "rotate the API's CA of");
+            var (old, now) = (new UserList(present.Annotations.Labels), new UserList(update.Spec?.Annotations?.Labels));
             if (now.Credentials.Except(old.Credentials).FirstOrDefault().Key is { } granted)
                 return new("user", NameIn(new() { Name = granted }), $"grant {now.Find(granted)?.Permit} to");
             return old.Credentials.Keys.Except(now.Credentials.Keys).FirstOrDefault() is { } revoked ? new("user", revoked, "revoke") : null;
