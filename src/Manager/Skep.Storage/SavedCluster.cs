@@ -1,3 +1,4 @@
+using Skep.Leader.Trust;
 using Skep.Leader.Volumes;
 using Skep.Security;
 
@@ -17,6 +18,11 @@ public sealed record SavedCluster(StateStore Store, ManagerCredentials? Credenti
 
     /// <inheritdoc cref="RestoredRecords"/>
     public void UnconfirmVolumes(DateTimeOffset now) => RestoredRecords.Unconfirm(Store, now, ClusterFactory.NewId);
+
+    /// <summary>The names of the join tokens that an admin has created, and that still admit nodes.</summary>
+    public IReadOnlyList<string> ValidTokens(DateTimeOffset now) => Store.Read(state => state.Tokens.Values
+        .Where(token => !token.Spec.Automatic && NodeTokens.StateOf(state, token, now) == Docker.Types.NodeToken.Valid)
+        .Select(token => token.Id).ToList());
 
     public void Dispose() => Store.Dispose();
 }

@@ -58,8 +58,22 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
 
     /// <summary>Asks the managers, and finds out what moves together.</summary>
     public static async Task<MovePlan> ReadAsync(
-        DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation) =>
-        (await VolumeMap.ReadAsync(api, cancellation)).Plan(volume, to, isSaved);
+        DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(api, cancellation);
+        await RequireTrustedAsync(api, to, map.Nodes, cancellation);
+        return map.Plan(volume, to, isSaved);
+    }
+
+    /// <summary>Refuses a node that docker node ls lists, but that may hold no data.</summary>
+    /// <param name="trusted">The trusted nodes.</param>
+    public static async Task RequireTrustedAsync(DockerApi api, string? name, IReadOnlyList<Types.Node> trusted,
+        CancellationToken cancellation, string advice = "Choose a trusted node")
+    {
+        bool IsNamed(Types.Node node) => node.ID == name || node.Description.Hostname == name;
+        if (name is not null && !trusted.Any(IsNamed) && (await api.Nodes.ListAllAsync(cancellation)).Any(IsNamed))
+            throw new CommandException($"{name} is untrusted or awaits approval, so it has no volumes or backups. {advice}");
+    }
 
     /// <summary>The same plan, with the services as they are now.</summary>
     /// <exception cref="CommandException">Another command has changed where the volumes are, or who uses them.</exception>
@@ -174,7 +188,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     public static Types.Node Find(string name, IReadOnlyList<Types.Node> nodes) => nodes.Where(node => node.ID == name || node.Description.Hostname == name).ToList() switch
     {
         [var node] => node,
-        [] => throw new CommandException($"there is no node {name}. See: docker node ls"),
+        [] => throw new CommandException($"there is no node {name} among the trusted nodes. See: docker node ls"),
         var several when several.FindAll(node => node.Status.State == NodeState.Ready) is [var ready] => ready,
         _ => throw new CommandException($"several nodes are called {name}: give the id instead. See: docker node ls"),
     };

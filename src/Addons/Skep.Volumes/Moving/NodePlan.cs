@@ -42,12 +42,9 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
     public static async Task<NodePlan> ReadAsync(DockerApi api, string from, string? to, bool isSaved, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(api, cancellation);
-        if (!map.Nodes.Any(node => node.ID == from || node.Description.Hostname == from)
-            && (await api.Nodes.ListAllAsync(cancellation)).Any(node => node.ID == from || node.Description.Hostname == from))
-        {
-            throw new CommandException($"{from} is untrusted or awaits approval, so it has no volumes. "
-                + $"To move its tasks: docker node update --availability drain {from}");
-        }
+        await MovePlan.RequireTrustedAsync(api, from, map.Nodes, cancellation,
+            $"To move its tasks: docker node update --availability drain {from}");
+        await MovePlan.RequireTrustedAsync(api, to, map.Nodes, cancellation);
         return Of(from, to, map.Services, map.Tasks, map.Nodes, isSaved, map.Records);
     }
 

@@ -70,17 +70,50 @@ public sealed class TokenOperations(OperationContext context, DockerApi api)
             nodes.Add(await api.Nodes.FindAsync(name, cancellation) ?? throw new CommandException(
                 $"no such node: {name}. A claimed hostname is not accepted. For the nodes' names, run: skep node approve"));
         }
-        var approved = new List<Types.Node>();
+        var revoked = (await api.Tokens.ListAsync(cancellation) ?? []).Where(one => one.State == Types.NodeToken.Revoked).ToList();
+        var trusted = (await api.Nodes.ListAsync(cancellation)).ToList();
+        var (approved, skipped) = (new List<Types.Node>(), new List<string>());
         foreach (var node in nodes.Where(node => NodeTrust.IsPending(node.Spec.Labels)).DistinctBy(node => node.ID))
         {
+            var revokedToken = revoked.Find(one => one.NodeIDs.Contains(node.ID));
+            if (revokedToken is not null)
+                context.Warn($"node {node.ID} joined with the token {revokedToken.ID}, which is revoked");
+            var namesake = NamesakeOf(node, trusted);
+            if (namesake is not null)
+            {
+                context.Warn($"node {node.ID} claims the hostname of the trusted node {namesake.ID} "
+                    + $"({namesake.Description.Hostname}), so constraints on that name match both. "
+                    + $"To reject it: docker node rm --force {node.ID}");
+            }
+            // Each alone is usual: revoking a token keeps its nodes, and a host that joins again keeps its name.
+            if (token is not null && revokedToken is not null && namesake?.Status.State == NodeState.Ready)
+            {
+                skipped.Add(node.ID);
+                continue;
+            }
             await api.Nodes.ApproveAsync(node.ID, cancellation);
             approved.Add(await api.Nodes.GetAsync(node.ID, cancellation));
+            if (approved[^1].IsTrusted())
+                trusted.Add(approved[^1]);
             context.Report($"approved {node.ID} ({approved[^1].Description.Hostname})");
+        }
+        if (skipped.Count > 0)
+        {
+            throw new CommandException(
+                $"skipped {Amounts.Say((skipped.Count, "node"))} with a revoked token and the hostname of a running node. "
+                + $"To approve anyway: skep node approve {string.Join(' ', skipped)}");
         }
         if (approved.Count == 0)
             context.Report("None of these nodes awaits approval.");
         return approved;
     }
+
+    /// <summary>Finds a trusted node with the claimed hostname, a ready one first. Untrusted nodes never get theirs.</summary>
+    private static Types.Node? NamesakeOf(Types.Node waiting, List<Types.Node> trusted) => NodeTrust.IsUntrusted(waiting.Spec.Labels)
+        ? null
+        : trusted.Where(node => node.Description.Hostname.Equals(
+                waiting.Spec.Labels!.GetValueOrDefault(NodeTrust.HostnameLabel), StringComparison.OrdinalIgnoreCase))
+            .MaxBy(node => node.Status.State == NodeState.Ready);
 
     private async Task<List<Types.NodeToken>> FindAsync(IReadOnlyList<string> names, CancellationToken cancellation)
     {

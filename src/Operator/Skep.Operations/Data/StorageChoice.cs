@@ -82,8 +82,12 @@ public sealed record StorageChoice(string Address, string? SshKey = null, string
         }
     }
 
-    internal static async Task<Types.Node?> NodeAsync(DockerApi api, string address, CancellationToken cancellation) =>
-        address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal)
-            ? MovePlan.Find(address[BackupStorage.OnNode.Length..], await api.Nodes.ListAsync(cancellation))
-            : null;
+    internal static async Task<Types.Node?> NodeAsync(DockerApi api, string address, CancellationToken cancellation)
+    {
+        if (!address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal))
+            return null;
+        var (name, nodes) = (address[BackupStorage.OnNode.Length..], await api.Nodes.ListAsync(cancellation));
+        await MovePlan.RequireTrustedAsync(api, name, nodes, cancellation);
+        return MovePlan.Find(name, nodes);
+    }
 }

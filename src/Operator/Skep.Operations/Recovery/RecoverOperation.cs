@@ -90,6 +90,7 @@ public sealed class RecoverOperation
         if (labels?.GetValueOrDefault(VolumeLabels.Recovery) == VolumeLabels.Drill != IsDrill)
             throw new CommandException($"this recovery was begun {(IsDrill ? "without" : "with")} --drill. "
                 + "Continue it the same way, or start over after: skep uninstall --delete-data");
+        (await RestoredCredentials.ReadAsync(api, cancellation)).Report(_context);
         var successors = await ReplaceNodesAsync(api, ssh, spec, succession, cancellation);
         var failures = await RestoreServicesAsync(api, tunnel.Address, spec, summary, successors, cancellation);
         if (failures.Count > 0)

@@ -60,6 +60,7 @@ public sealed class StateRestore(OperationContext context, Action<StockCluster> 
             saved.UnconfirmVolumes(context.Clock.GetUtcNow());
             var made = LoneCluster.Restore(saved, target, listening.ToString(), advertised.ToString(), context.Clock.GetUtcNow(),
                 NullLogger.Instance);
+            RestoredCredentials.Of(saved, context.Clock.GetUtcNow()).Report(context);
             var (id, services, nodes, isLocked) = saved.Store.Read(state =>
                 (state.Cluster!.Id, state.Services.Count, state.Nodes.Count, !Wire.UnlockKey.Of(state.Cluster).IsEmpty));
             return new(target, id, made.ManagerId, made.AdvertiseAddr, services, nodes, isLocked,
