@@ -411,9 +411,9 @@ public sealed class DockerApi : IDisposable
         }
     }
 
-    /// <summary>The managers' audit of project isolation. Empty for those of 0.3.0, which lack the route.</summary>
-    public async Task<Dictionary<string, string>> RefusalsAsync(CancellationToken cancellation) =>
-        (await FindAsync<Types.AdmissionResult>("/skep/admission", cancellation))?.Refusals ?? [];
+    /// <summary>The managers' audit of project isolation and limits. Empty for those of 0.3.0, which lack the route.</summary>
+    public async Task<Types.AdmissionResult> AuditAsync(CancellationToken cancellation) =>
+        await FindAsync<Types.AdmissionResult>("/skep/admission", cancellation) ?? new();
 
     /// <summary>Whether this user may run and enter containers on the manager's engine. Some roles may only inspect them.</summary>
     public async Task<bool> MayUseEngineAsync(CancellationToken cancellation)

@@ -65,6 +65,9 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
     /// <summary>Who has the resources or the port, for people; empty if that is not known.</summary>
     public string Users { get; init; } = "";
 
+    /// <summary>Whether the task would fit without the old one that it replaces.</summary>
+    public bool EndsWithOldTask { get; init; }
+
     /// <param name="failed">The constraints that the node does not meet.</param>
     public static NodeObstacle Of(IReadOnlyList<Constraint> failed)
     {

@@ -14,6 +14,9 @@ public enum TaskError
     /// <summary>A network has no address left. The detail is its name.</summary>
     NoFreeAddress,
 
+    /// <summary>The address pool has no subnet left for one of the task's networks.</summary>
+    NoFreeSubnet,
+
     /// <summary>The node no longer meets the constraints.</summary>
     Evicted,
 
@@ -104,6 +107,7 @@ public static partial class TaskErrors
     [
         (TaskError.NoSuitableNode, NoSuitableNode()),
         (TaskError.NoFreeAddress, NoFreeAddress()),
+        (TaskError.NoFreeSubnet, NoFreeSubnet()),
         (TaskError.Evicted, Evicted()),
         (TaskError.MissingWrapper, MissingWrapper()),
         (TaskError.GrantFailed, GrantFailed()),
@@ -156,6 +160,9 @@ public static partial class TaskErrors
 
     [GeneratedRegex(@"^network (?<detail>\S+): no free address")]
     private static partial Regex NoFreeAddress();
+
+    [GeneratedRegex("address pools have been fully subnetted")]
+    private static partial Regex NoFreeSubnet();
 
     [GeneratedRegex("no longer meets constraints")]
     private static partial Regex Evicted();

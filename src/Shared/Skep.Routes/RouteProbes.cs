@@ -13,7 +13,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
     private const string EdgesLabel = "skep.edge.probed-edges";
     private const string FailurePrefix = "skep.edge.unreachable.";
     private const string LinkPrefix = "skep.edge.link.";
-    private const string RequestsPrefix = "skep.edge.failing.";
+    internal const string RequestsPrefix = "skep.edge.failing.";
     private const string RoutePrefix = "skep.edge.failing-route.";
     private const string PortPrefix = "skep.edge.closed.";
 

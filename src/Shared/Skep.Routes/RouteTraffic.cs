@@ -10,6 +10,12 @@ public static class RouteTraffic
     public static RequestCounts Read(IReadOnlyDictionary<string, string> labels, string service) =>
         RequestCounts.Parse(labels.GetValueOrDefault(Prefix + service) ?? "");
 
+    /// <summary>The service whose requests a label counts, here or in the <see cref="RouteProbes"/>; null for other labels.</summary>
+    public static string? ServiceOf(string label) =>
+        Array.Find([Prefix, RouteProbes.RequestsPrefix], prefix => label.StartsWith(prefix, StringComparison.Ordinal)) is { } found
+            ? label[found.Length..]
+            : null;
+
     public static Dictionary<string, string> ToLabels(IEnumerable<KeyValuePair<string, RequestCounts>> services) =>
         services.ToDictionary(service => Prefix + service.Key, service => service.Value.ToString());
 }

@@ -71,7 +71,9 @@ public abstract partial class ClusterPicture
         return (report, new(facts, report));
     }
 
-    /// <summary>Why the tasks of each service do not run, by its ID. A full network or a broken registry is one cause for all.</summary>
+    /// <summary>
+    /// Why the tasks of each service do not run, by its ID. A full network or pool, or a broken registry, is one cause for all.
+    /// </summary>
     private (ILookup<string, Problem> Causes, List<Problem> FullNetworks) FindCauses()
     {
         var (explained, searched, compared) = (0, 0, 0);
@@ -82,14 +84,16 @@ public abstract partial class ClusterPicture
         }).Select(problem => compared++ < MaxProblems ? LastUpdate.AddTo(problem, about) : problem)).ToList();
         var merged = RegistryProblems.Merge(own).ToList();
         var kept = merged.ToHashSet(ReferenceEqualityComparer.Instance);
-        var networks = FullNetworks.Of(Networks, Cases.SelectMany(about => about.Groups, (about, group) => (about.Service, group)), UsersOf).ToList();
+        var networks = FullNetworks.Of(Networks, Cases.SelectMany(about => about.Groups, (about, group) => (about.Service, group)),
+            UsersOf, AddressHoldersOf).ToList();
         var withoutAddress =
             from network in networks
             from about in Cases
             where !about.Service.IsWhole && about.Groups.Any(tasks => tasks.FullNetwork == network.Subject.Name)
             select (about.Service.Id, Cause: network);
-        var causes = own.Select(problem => (problem.Subject.Id, Cause: kept.Contains(problem) ? problem : merged[0]))
-            .Concat(withoutAddress);
-        return (causes.ToLookup(cause => cause.Id, cause => cause.Cause), networks);
+        var pool = FullPool?.ToProblem(own.Where(problem => problem.Cause == Cause.AddressPoolFull));
+        Problem RootOf(Problem problem) => problem.Cause == pool?.Cause ? pool : kept.Contains(problem) ? problem : merged[0];
+        var causes = own.Select(problem => (problem.Subject.Id, Cause: RootOf(problem))).Concat(withoutAddress);
+        return (causes.ToLookup(cause => cause.Id, cause => cause.Cause), pool is null ? networks : [pool, .. networks]);
     }
 }

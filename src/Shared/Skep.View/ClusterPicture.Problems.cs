@@ -84,7 +84,7 @@ public abstract partial class ClusterPicture
             .. ServiceProblems.OnSilentNodes(about),
             .. task.Length > 0 ? [] : PlacementOf(serviceId),
             .. task.Length > 0 ? [] : OutcomesOf(service),
-            .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf)
+            .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf, AddressHoldersOf)
             .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
             .. task.Length > 0 ? []
                 : new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>()
@@ -126,6 +126,12 @@ public abstract partial class ClusterPicture
 
     /// <summary>The names of the services on a network.</summary>
     protected virtual IReadOnlyList<string> UsersOf(string networkId) => [];
+
+    /// <summary>How many addresses each project has in a network; empty where that is not known.</summary>
+    protected virtual IEnumerable<KeyValuePair<string, long>> AddressHoldersOf(string networkId) => [];
+
+    /// <summary>Null unless the address pool is known to be full.</summary>
+    protected virtual FullPool? FullPool => null;
 
     /// <summary>The tasks of each service that do not simply run (<see cref="TaskStates.IsOdd"/>), by service id.</summary>
     protected abstract IReadOnlyDictionary<string, IReadOnlyList<TaskGroup>> OddTasks { get; }

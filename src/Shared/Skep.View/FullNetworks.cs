@@ -12,13 +12,17 @@ internal static class FullNetworks
     /// <summary>More commands in a row are no help.</summary>
     private const int MostCommands = 3;
 
+    private const int MaxNamedHolders = 3;
+
     public static IEnumerable<Condition> Judge(HealthFacts facts) =>
         [Condition.Of("network", "addresses", "", facts.FullNetworks, doubt: null, "No network is full.", facts.Now)];
 
     /// <param name="waiting">The services with waiting tasks.</param>
     /// <param name="users">The names of the services on a network, by its id. It is called only for full ones.</param>
+    /// <param name="holders">How many addresses each project has in a network, by its id; null if that is not known.</param>
     public static IEnumerable<Problem> Of(IReadOnlyList<NetworkRow> networks,
-        IEnumerable<(ServiceRow Service, TaskGroup Group)> waiting, Func<string, IReadOnlyList<string>> users)
+        IEnumerable<(ServiceRow Service, TaskGroup Group)> waiting, Func<string, IReadOnlyList<string>> users,
+        Func<string, IEnumerable<KeyValuePair<string, long>>>? holders = null)
     {
         var without = waiting.Where(task => TaskStates.IsWaiting(task.Group.State)).ToLookup(task => task.Group.FullNetwork);
         foreach (var network in networks.Where(network => network.Size > 0))
@@ -38,10 +42,17 @@ internal static class FullNetworks
                 : string.Create(CultureInfo.InvariantCulture, $"has {Math.Max(0, free)} free addresses of {network.Size}");
             var severity = tasks.Exists(task => task.Service.Running == 0) ? Severity.Critical : Severity.Warning;
             yield return new(Cause.NetworkFull, severity, new(SubjectKind.Network, network.Id, network.Name),
-                $"The network {network.Name} ({network.Subnet}) {state}.",
+                $"The network {network.Name} ({network.Subnet}) {state}.{HoldersOf(network, holders?.Invoke(network.Id) ?? [])}",
                 network.IsIngress ? MoreForIngress : MoreAddresses(networks, network, services), Since: tasks.Count > 0 ? tasks.Min(task => task.Group.Began) : null);
         }
     }
+
+    private static string HoldersOf(NetworkRow network, IEnumerable<KeyValuePair<string, long>> holders) => holders
+        .Where(holder => holder.Value > 0)
+        .OrderByDescending(holder => holder.Value).ThenBy(holder => holder.Key, StringComparer.Ordinal).Take(MaxNamedHolders)
+        .Select(holder => string.Create(CultureInfo.InvariantCulture, $"{holder.Key} has {holder.Value}")).ToList() is [_, ..] most
+        ? string.Create(CultureInfo.InvariantCulture, $"\n    Of its {network.Size} addresses, {string.Join(", ", most)}")
+        : "";
 
     private static Remedy MoreForIngress =>
         $"publish ports with mode=host, or enlarge the ingress network while no service publishes a port: "

@@ -38,6 +38,8 @@ internal static class WaitingTasks
         var who = count == 1
             ? $"{ServiceProblems.Called(groups[0].Newest)} is waiting for a node"
             : $"{count} tasks of {about.Service.Name} are waiting for a node";
+        if (TaskErrors.Classify(error) == TaskError.NoFreeSubnet)
+            return about.Problem(Cause.AddressPoolFull, $"{who}: {error}.", FullPool.Remedy, began);
         var nodes = groups.All(group => group.State == TaskState.New) ? [] : about.Obstacles();
         if (nodes.Count == 0 || nodes.Any(node => node.Obstacles.Count == 0))
             return about.Problem(Cause.NoSuitableNode, $"{who}{(error.Length > 0 ? $": {error}" : "")}.", Remedy.None, began);
@@ -145,10 +147,7 @@ internal static class WaitingTasks
         {
             ObstacleKind.HostPort when service.Running == 0 =>
                 $"publish another port: {about.AnotherPort(nodes[0].Obstacles[0].Port)}",
-            ObstacleKind.HostPort when service.Running >= service.Wanted =>
-                $"with start-first, the new task waits for the old one's host port: "
-                    + $"{Run.Update(service.Name, "--update-order stop-first")}, "
-                + $"and set {Run.AsDeveloper("order: stop-first")} in its Compose file",
+            ObstacleKind.HostPort when service.Running >= service.Wanted => StopFirst(service, "host port"),
             ObstacleKind.HostPort =>
                 $"only one task per node can publish a host port: {Run.Scale(service.Name, service.Running)}, "
                 + $"or publish it without mode=host",
@@ -156,10 +155,16 @@ internal static class WaitingTasks
                 Run.Update(service.Name, $"--replicas-max-per-node {(service.Wanted + nodes.Count - 1) / nodes.Count}"),
             ObstacleKind.Affinity => $"start or move the other service, change the affinity rule, or add a node that meets it",
             ObstacleKind.HostAccess => FailureCause.ProvideDevices,
+            ObstacleKind.Resources when nodes.Exists(node => node.Obstacles[0].EndsWithOldTask) =>
+                StopFirst(service, "reservation").Then($"To update without a pause, add a node"),
             ObstacleKind.Resources => ReserveLess(about, [.. nodes.Select(node => node.Node)]),
             _ => Remedy.None,
         };
     }
+
+    private static Remedy StopFirst(ServiceRow service, string held) =>
+        $"with start-first, the new task waits for the old one's {held}: {Run.Update(service.Name, "--update-order stop-first")}, "
+        + $"and set {Run.StopFirst} in its Compose file";
 
     /// <summary>Whether docker node update can remove it.</summary>
     private static bool IsSetting(NodeObstacle obstacle) => obstacle.Kind is ObstacleKind.Unavailable or ObstacleKind.Labels;

@@ -161,6 +161,18 @@ public sealed class RolloutTests
         Assert.Equal(3, run.CountUpdated(web));
     }, seeds: 1);
 
+    [Fact]
+    public void An_update_on_a_full_cluster_advises_stop_first() => Rollouts.Run(async run =>
+    {
+        var web = s_web with { Order = "start-first", Replicas = 4, Cpus = 2 };
+        await run.DeployAsync(web);
+        web = web with { Version = 2 };
+        Assert.Contains("set 'order: stop-first'", (await run.TryDeployAsync(web))?.Message, StringComparison.Ordinal);
+        web = web with { Order = "stop-first" };
+        await run.DeployAsync(web);
+        Assert.Equal(4, run.CountUpdated(web));
+    }, seeds: 1);
+
     [Theory]
     [InlineData("node.hostname!=h1", null)]
     [InlineData("node.hostname==h2", 40)]

@@ -25,6 +25,9 @@ internal sealed class ServiceFailure(
 
     private const string NotHealthy = "its health check has not passed. Fix the check, or raise --timeout if the start is only slow";
 
+    private const string NeedsStopFirst = "\nThe new task waits for what the old one holds. "
+        + "To stop the old one first, set 'order: stop-first' under deploy.update_config.";
+
     /// <param name="when">Empty unless it has timed out.</param>
     public async Task<ServiceFailedException> ExplainAsync(
         Types.Service service, IEnumerable<Types.Task> tasks, string when, CancellationToken cancellation)
@@ -55,6 +58,8 @@ internal sealed class ServiceFailure(
         var remedies = reasons.Where(reason => reason.Cause == Cause.RegistryUnavailable || reason.Cause == Cause.NoHostAccess
                 || (plan.Release.IsAddon && reason.Cause == Cause.MountNotShared))
             .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
+        if (reasons.Exists(reason => reason.Remedy.Commands.Contains(Run.StopFirst)))
+            remedies = remedies.Append(NeedsStopFirst);
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
         // Engines before 29.7 do not say why a pull has failed. The registry has told the manager more.

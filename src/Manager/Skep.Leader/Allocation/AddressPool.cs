@@ -4,13 +4,13 @@ using Skep.Wire;
 namespace Skep.Leader.Allocation;
 
 /// <summary>The cluster's default address pools, from which networks get their subnets. Sizes count addresses.</summary>
-internal sealed class AddressPool(Cluster? cluster)
+public sealed class AddressPool(Cluster? cluster)
 {
     private const int MaxNamedHolders = 3;
 
     private static readonly string[] s_stockPool = ["10.0.0.0/8"];
 
-    public IReadOnlyList<IpPrefix> Prefixes { get; } =
+    internal IReadOnlyList<IpPrefix> Prefixes { get; } =
     [
         .. (cluster is { DefaultAddressPool.Count: > 0 } ? cluster.DefaultAddressPool : (IEnumerable<string>)s_stockPool)
             .Select(text => IpPrefix.TryParse(text, out var pool) ? pool : (IpPrefix?)null).OfType<IpPrefix>(),
@@ -23,18 +23,35 @@ internal sealed class AddressPool(Cluster? cluster)
 
     public double SubnetSize => Math.Pow(2, 32 - SubnetBits);
 
-    /// <summary>How much of the pools a network has, or asks for.</summary>
-    public double TakenBy(IPAMOptions? ipam) => ipam is not { Configs.Count: > 0 } ? SubnetSize : ipam.Configs.Sum(config =>
-        !IpPrefix.TryParse(config.Subnet, out var subnet) ? SubnetSize
-        : subnet.IsAnySubnet ? (double)subnet.Size
-        : Prefixes.Where(subnet.Overlaps).Sum(pool => (double)UInt128.Min(pool.Size, subnet.Size)));
+    /// <summary>
+    /// How much of the pools the networks have, or ask for. A small subnet counts as the one of the default size around it,
+    /// which no other network can get.
+    /// </summary>
+    public double TakenBy(IEnumerable<Network> networks)
+    {
+        var (blocks, unplaced) = (new HashSet<IpPrefix>(), 0.0);
+        foreach (var network in networks.Where(network => !NetworkKinds.IsNodeLocalDriver(NetworkKinds.DriverOf(network))))
+        {
+            var configs = (network.Ipam ?? network.Spec.Ipam)?.Configs ?? [];
+            foreach (var text in configs.Select(config => config.Subnet).DefaultIfEmpty(""))
+            {
+                if (!IpPrefix.TryParse(text, out var subnet))
+                    unplaced += SubnetSize;
+                else if (subnet.IsAnySubnet)
+                    unplaced += (double)subnet.Size;
+                else
+                    blocks.Add(IpPrefix.Containing(subnet.IsV6, subnet.First, Math.Min(subnet.Bits, SubnetBits)));
+            }
+        }
+        return unplaced + blocks.Sum(block => Prefixes.Where(block.Overlaps).Sum(pool => (double)UInt128.Min(pool.Size, block.Size)));
+    }
 
     /// <summary>Names the projects and networks that have the most, as far as the asker's namespace may know them.</summary>
     public string HoldersFor(Annotations asker, IEnumerable<Network> networks) => string.Join(", ", networks
-        .Where(network => network.Ipam is { Configs.Count: > 0 })
-        .GroupBy(network => HolderOf(asker, network.Spec.Annotations), network => TakenBy(network.Ipam))
-        .OrderByDescending(holder => holder.Sum()).ThenBy(holder => holder.Key, StringComparer.Ordinal).Take(MaxNamedHolders)
-        .Select(holder => string.Create(CultureInfo.InvariantCulture, $"{holder.Key} has {100 * holder.Sum() / Size:0}%")));
+        .GroupBy(network => HolderOf(asker, network.Spec.Annotations), (name, held) => (Name: name, Taken: TakenBy(held)))
+        .Where(holder => holder.Taken > 0)
+        .OrderByDescending(holder => holder.Taken).ThenBy(holder => holder.Name, StringComparer.Ordinal).Take(MaxNamedHolders)
+        .Select(holder => string.Create(CultureInfo.InvariantCulture, $"{holder.Name} has {100 * holder.Taken / Size:0}%")));
 
     public override string ToString() => string.Join(", ", Prefixes);
 

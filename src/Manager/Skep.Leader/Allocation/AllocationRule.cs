@@ -244,8 +244,9 @@ public sealed class AllocationRule : IIndexingRule
         }
         catch (AllocationException e)
         {
+            var allocated = turn.State.Networks.Values.Where(NetworkKinds.IsAllocatedOverlay);
             var holders = e.IsPoolFull
-                ? $": {new AddressPool(turn.State.Cluster).HoldersFor(network.Spec.Annotations, turn.State.Networks.Values)}"
+                ? $": {new AddressPool(turn.State.Cluster).HoldersFor(network.Spec.Annotations, allocated)}"
                 : "";
             Fail(_failedNetworks, id, e.Message + holders);
             return;

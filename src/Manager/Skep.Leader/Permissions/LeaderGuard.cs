@@ -19,7 +19,7 @@ internal static class LeaderGuard
             CreateNetworkRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
             CreateConfigRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
             CreateSecretRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
-            _ => null,
+            _ => SharedLimits.RefusalOf(state, writer, request),
         };
         return refusal is null
             ? ContentOrigins.Mark(state, writer, request)

@@ -1,3 +1,4 @@
+using Skep.Leader.Affinity;
 using Skep.Leader.Rebalancing;
 using Skep.Wire;
 
@@ -18,6 +19,13 @@ public static class ServicePriority
         Of(service) is > 0 and var asked && state.Namespaces.TryGetValue(service.Namespace, out var space)
             ? Math.Min(asked, space.Spec.MaxPriority)
             : Of(service);
+
+    /// <summary>Why a waiting task with this affinity does not evict a task with this spec; null if it may.</summary>
+    internal static string? Protection(Service service, TaskSpec task, ServiceAffinity? affinity) =>
+        Protection(service.Spec, task) ?? (IsTied(service, affinity) ? "an affinity rule ties it to the waiting task" : null);
+
+    internal static bool IsTied(Service service, ServiceAffinity? affinity) =>
+        affinity?.Links.Any(link => link.Owner.Id == service.Id || link.Target?.Id == service.Id) == true;
 
     /// <summary>Why a task with this spec is never evicted; null if it may be.</summary>
     public static string? Protection(ServiceSpec service, TaskSpec task)

@@ -132,8 +132,8 @@ internal sealed class VictimSearch(Turn turn, TaskRecord waiting, NodeFilters fi
             ? priority
             : null;
 
-    private bool IsOutranked(Wire.Service service, int priority) => priority < filters.OfNode.Priority
-        && affinity?.Links.Any(link => link.Owner.Id == service.Id || link.Target?.Id == service.Id) != true;
+    private bool IsOutranked(Wire.Service service, int priority) =>
+        priority < filters.OfNode.Priority && !ServicePriority.IsTied(service, affinity);
 
     /// <summary>A move or an update would take the task's end for a failure. Both watch it only for a short time.</summary>
     private bool IsWatched(Wire.Service service, TaskRecord task) =>

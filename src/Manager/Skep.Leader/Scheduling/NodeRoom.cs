@@ -1,4 +1,5 @@
 using Skep.Leader.Affinity;
+using Skep.Leader.Automation;
 using Skep.Leader.Holding;
 
 namespace Skep.Leader.Scheduling;
@@ -38,19 +39,26 @@ public sealed class NodeRoom
         var trusted = Array.FindAll(nodes, node => !Docker.NodeTrust.IsUntrusted(node.Node.Spec?.Annotations?.Labels));
         var isForTrusted = !filters.OfNode.AllowsUntrusted
             && trusted.Any(node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)));
-        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, ObstaclesOn(node, task, filters)))];
+        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, ObstaclesOn(node, task, filters, affinity)))];
     }
 
     /// <summary>Nobody needs advice about room that stopping tasks are about to leave.</summary>
-    private List<Docker.NodeObstacle> ObstaclesOn(NodeLoad node, TaskRecord waiting, NodeFilters filters)
+    private List<Docker.NodeObstacle> ObstaclesOn(NodeLoad node, TaskRecord waiting, NodeFilters filters, ServiceAffinity? affinity)
     {
-        var replacesOne = _state.Tasks.InSlot(waiting.ServiceId, waiting.SlotKey).Any(task => task.IsWanted && task.NodeId == node.Node.Id);
+        var replaced = _state.Tasks.InSlot(waiting.ServiceId, waiting.SlotKey)
+            .Where(task => task.IsWanted && task.NodeId == node.Node.Id).Select(task => task.Id).ToHashSet();
+        var replacesOne = replaced.Count > 0;
         var obstacles = filters.ObstaclesOn(node).Where(one => !replacesOne || one.Kind != Docker.ObstacleKind.MaxReplicas).ToList();
-        if (obstacles is [{ Kind: Docker.ObstacleKind.Resources }]
-            && filters.Pass(NodeLoads.LoadOf(_state, node.Node, node.Holds, task => task.IsWanted)))
-            return [new(Docker.ObstacleKind.Stopping, "has room once its stopping tasks have ended")];
+        bool FitsBeside(Func<TaskRecord, bool> stays) => filters.Pass(NodeLoads.LoadOf(_state, node.Node, node.Holds, stays));
+        if (obstacles is [{ Kind: Docker.ObstacleKind.Resources } lack])
+        {
+            if (FitsBeside(task => task.IsWanted))
+                return [new(Docker.ObstacleKind.Stopping, "has room once its stopping tasks have ended")];
+            if (replacesOne && _state.Services.GetValueOrDefault(waiting.ServiceId)?.IsUpdating() == true)
+                obstacles = [lack with { EndsWithOldTask = FitsBeside(task => task.IsWanted && !replaced.Contains(task.Id)) }];
+        }
         return filters.IsSuitable(node)
-            ? obstacles.ConvertAll(obstacle => RoomUsers.AddTo(obstacle, _state, node, waiting, filters.OfNode))
+            ? obstacles.ConvertAll(obstacle => RoomUsers.AddTo(obstacle, _state, node, waiting, filters.OfNode, affinity))
             : obstacles;
     }
 }

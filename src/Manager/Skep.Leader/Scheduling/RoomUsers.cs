@@ -1,6 +1,8 @@
 using Skep.Docker;
+using Skep.Leader.Affinity;
 using Skep.Leader.Automation;
 using Skep.Leader.Holding;
+using Skep.Leader.Priorities;
 
 namespace Skep.Leader.Scheduling;
 
@@ -9,7 +11,8 @@ internal static class RoomUsers
 {
     private const int MaxNames = 3;
 
-    public static NodeObstacle AddTo(NodeObstacle obstacle, ClusterState state, NodeLoad node, TaskRecord waiting, NodeDemand demand)
+    public static NodeObstacle AddTo(
+        NodeObstacle obstacle, ClusterState state, NodeLoad node, TaskRecord waiting, NodeDemand demand, ServiceAffinity? affinity)
     {
         var holds = node.Holds.Where(hold => !hold.IsOpenTo(demand));
         if (obstacle.Kind == ObstacleKind.HostPort)
@@ -28,8 +31,13 @@ internal static class RoomUsers
         var tasks = from task in state.Tasks.OnNode(node.Node.Id).Where(NodeLoads.Holds)
                     let amount = Reservation.Of(task).In(lacking)
                     where !amount.IsEmpty
-                    orderby amount.MemoryBytes descending, amount.NanoCpus descending, task.Name
-                    select (Name: NameOf(task), Amount: amount);
+                    let protection = task.IsWanted && ServicePriority.Of(state, task) < demand.Priority
+                        && state.Services.TryGetValue(task.ServiceId, out var service)
+                        ? ServicePriority.Protection(service, task.Spec.Spec, affinity)
+                        : null
+                    orderby protection is null, amount.MemoryBytes descending, amount.NanoCpus descending, task.Name
+                    let note = protection is null ? "" : $" (not evicted, because {protection})"
+                    select (Name: NameOf(task), Amount: $"{amount}{note}");
         List<string> users = [.. held, .. tasks.Select((task, index) => $"{task.Name} {(index == 0 ? "reserves " : "")}{task.Amount}")];
         var more = users.Count > MaxNames ? $" and {users.Count - MaxNames} more" : "";
         return obstacle with { Users = string.Join(", ", users.Take(MaxNames)) + more };

@@ -10,10 +10,11 @@ public static class ProjectStates
 {
     /// <param name="state">That of the cluster, or of the project's namespace.</param>
     /// <param name="owns">Whether a service, secret or config is the project's.</param>
-    /// <param name="isListed">Whether another config is shown without its content.</param>
+    /// <param name="listed">Gives what is shown of another config, without its content; null for nothing.</param>
     /// <param name="outline">Gives what is shown of another service.</param>
     public static ClusterState Of(
-        ClusterState state, Func<Annotations, bool> owns, Func<Annotations, bool> isListed, Func<ServiceSpec, ServiceSpec> outline)
+        ClusterState state, Func<Annotations, bool> owns, Func<Annotations, Annotations?> listed,
+        Func<ServiceSpec, ServiceSpec> outline)
     {
         var services = state.Services.Values.Where(service => service.Spec.Annotations.Namespace.Length == 0).ToLookup(service => owns(service.Spec.Annotations));
         var containers = services[true].Select(service => service.Spec.Task?.Container).OfType<ContainerSpec>().ToList();
@@ -54,7 +55,8 @@ public static class ProjectStates
         }
 
         Config? Shown(Config config) => owns(config.Spec.Annotations) || used.Contains(config.Id) ? config
-            : isListed(config.Spec.Annotations) ? new() { Id = config.Id, Meta = config.Meta, Spec = new() { Annotations = config.Spec.Annotations } }
+            : listed(config.Spec.Annotations) is { } shown
+                ? new() { Id = config.Id, Meta = config.Meta, Spec = new() { Annotations = shown } }
             : null;
     }
 }

@@ -43,6 +43,7 @@ public static class Checks
         new("WireGuard peers and firewall rules", true, ExposureChecks.Members),
         new("TLS users", true, ExposureChecks.Users),
         new("project isolation", false, IsolationChecks.Find),
+        new("limits on shared resources", false, LimitChecks.Find),
         new("advertised addresses", false, NetworkChecks.Addresses),
         new("free addresses in subnets", false, NetworkChecks.Subnets),
         new("overlapping subnets", false, OverlapChecks.Find),

@@ -34,6 +34,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             throw new CommandException("a deployer sees only its own project, so it cannot check the cluster. Use: skep ps");
         if (spec is null)
             unseen.Add("the hosts, because no cluster.yaml was found (name one with -f, or create one with 'skep up')");
+        var audit = cluster is { IsSkep: true } ? await AuditAsync(unseen, cancellation) : new();
         var seen = new Examination
         {
             Now = DateTimeOffset.UtcNow,
@@ -49,7 +50,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
                 [.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true, State.DeadTunnel: null })],
                 cluster, cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
-            Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],
+            Refusals = audit.Refusals,
+            OverLimit = audit.OverLimit,
             SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
             Unseen = unseen,
         };
@@ -135,16 +137,16 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         }
     }
 
-    private async Task<Dictionary<string, string>> RefusalsAsync(List<string> unseen, CancellationToken cancellation)
+    private async Task<Types.AdmissionResult> AuditAsync(List<string> unseen, CancellationToken cancellation)
     {
         try
         {
-            return await Api!.RefusalsAsync(cancellation);
+            return await Api!.AuditAsync(cancellation);
         }
         catch (CommandException e)
         {
             unseen.Add($"project isolation: {e.Message}");
-            return [];
+            return new();
         }
     }
 

@@ -43,6 +43,9 @@ public sealed record Examination
     /// <summary>Why a deployer or a namespace could not deploy a service as it is, by its name.</summary>
     public IReadOnlyDictionary<string, string> Refusals { get; init; } = new Dictionary<string, string>();
 
+    /// <inheritdoc cref="Types.AdmissionResult.OverLimit"/>
+    public IReadOnlyDictionary<string, string> OverLimit { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Why no manager answers.</summary>
     public string? Silence { get; init; }
 

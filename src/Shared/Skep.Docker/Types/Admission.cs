@@ -38,6 +38,10 @@ public sealed class AdmissionResult
     [OmitEmpty]
     public Dictionary<string, string> Warnings { get; set; } = [];
 
+    /// <summary>In the audit: which limits on shared resources are exceeded, by subject, such as "project shop".</summary>
+    [OmitEmpty]
+    public Dictionary<string, string> OverLimit { get; set; } = [];
+
     /// <summary>Whether the caller's role is the only reason for the refusals.</summary>
     [OmitEmpty]
     public bool NeedsAdmin { get; set; }

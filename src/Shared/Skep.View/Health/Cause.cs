@@ -17,6 +17,7 @@ public sealed record Cause(string Name)
     public static readonly Cause SilentNode = new("silent-node");
     public static readonly Cause DiskFull = new("disk-full");
     public static readonly Cause NetworkFull = new("network-full");
+    public static readonly Cause AddressPoolFull = new("address-pool-full");
 
     // Hosts.
     public static readonly Cause DiskReadOnly = new("disk-read-only");

@@ -29,6 +29,9 @@ public static class Run
 {
     public static readonly RemedyCommand Doctor = new("skep doctor", Role.Admin, CommandKind.Doctor);
 
+    /// <summary>The setting of a Compose file with which an update needs no room for an extra task.</summary>
+    public static readonly RemedyCommand StopFirst = AsDeveloper("order: stop-first");
+
     public static RemedyCommand AsViewer(string line) => new(line, Role.Viewer);
 
     public static RemedyCommand AsLogViewer(string line) => new(line, Role.LogViewer);

@@ -1,4 +1,5 @@
 using Skep.Leader.Allocation;
+using Skep.Leader.Permissions;
 using Skep.Routes;
 using Skep.State.Namespaces;
 using Skep.Wire;
@@ -14,10 +15,10 @@ internal sealed class ProjectScope(string project, string space)
     public bool Owns(Annotations? annotations) =>
         annotations is not null && annotations.Namespace == space && (ProjectOf(annotations) == project || IsOwnLease(FullName.Short(annotations.Name)));
 
-    public static string? ProjectOf(Annotations annotations) =>
-        (annotations.Label(DockerLabels.Stack) ?? annotations.Label(RecordLabels.RunProject) ?? annotations.Label(RecordLabels.Project)) is { } name ? FullName.Short(name) : null;
+    public static string? ProjectOf(Annotations annotations) => ProjectLabel.Of(annotations);
 
-    public ClusterState Narrow(ClusterState state) => ProjectStates.Of(state, Owns, IsListed, spec => Outline(state, spec));
+    public ClusterState Narrow(ClusterState state) =>
+        ProjectStates.Of(state, Owns, config => Listed(state, config), spec => Outline(state, spec));
 
     /// <summary>Leases have no project label.</summary>
     private bool IsOwnLease(string name) => name == RecordLabels.NameOf(project, $"project.{RecordLabels.Lease}");
@@ -25,6 +26,16 @@ internal sealed class ProjectScope(string project, string space)
     /// <summary>A deployment reads where volumes are, and what the proxy says of routes and certificates.</summary>
     private static bool IsListed(Annotations config) => config.Namespace.Length == 0
         && (config.Label(RecordLabels.Kind) is RecordLabels.Volume or RecordLabels.Lease || config.Name.StartsWith($"{EdgeNames.Stack}_", StringComparison.Ordinal));
+
+    /// <summary>What is shown of another config. The request counts of other projects' services are left out.</summary>
+    private Annotations? Listed(ClusterState state, Annotations config)
+    {
+        if (config.Name is not (EdgeNames.Traffic or EdgeNames.Probes))
+            return IsListed(config) ? config : null;
+        var shown = config.Labels.Where(label =>
+            RouteTraffic.ServiceOf(label.Key) is not { } service || Owns(state.ServiceByName(service)?.Spec.Annotations));
+        return new() { Name = config.Name, Labels = { shown.ToDictionary() } };
+    }
 
     /// <summary>The names, routes, ports, networks and volumes that a plan must not clash with.</summary>
     private ServiceSpec Outline(ClusterState state, ServiceSpec spec)

@@ -21,8 +21,14 @@ internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
     private ClusterState Snapshot() => swarm.Read(space: "", state => state.Clone());
 
     private Task AuditAsync(ApiContext context) => context.Asker.Permit == Permit.All
-        ? context.WriteAsync(new Types.AdmissionResult { Refusals = AccessAudit.Of(Snapshot(), servesRoles) })
+        ? context.WriteAsync(Audit(Snapshot()))
         : throw Rights.Refusal(context.Asker, "this needs an admin of the whole cluster");
+
+    private Types.AdmissionResult Audit(ClusterState state) => new()
+    {
+        Refusals = AccessAudit.Of(state, servesRoles),
+        OverLimit = Leader.Permissions.SharedLimits.Audit(state, servesRoles),
+    };
 
     private async Task PreviewAsync(ApiContext context)
     {

@@ -176,6 +176,11 @@ internal sealed class StatePicture : ClusterPicture
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
         [.. _state.Services.Values.Where(service => service.Spec.Task?.Networks.Any(network => network.Target == networkId) == true).Select(service => service.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
 
+    protected override IEnumerable<KeyValuePair<string, long>> AddressHoldersOf(string networkId) =>
+        AddressHolders.OfNetwork(_state, networkId);
+
+    protected override FullPool? FullPool => AddressHolders.OfPool(_state);
+
     /// <summary>Rows are made only when they are read. The order stays for all who look at this picture, since people turn many pages of one list.</summary>
     private TaskSet SetOf(string of, IReadOnlyCollection<TaskRecord> all, bool faults)
     {
