@@ -167,7 +167,9 @@ public sealed class RolloutTests
         var web = s_web with { Order = "start-first", Replicas = 4, Cpus = 2 };
         await run.DeployAsync(web);
         web = web with { Version = 2 };
-        Assert.Contains("set 'order: stop-first'", (await run.TryDeployAsync(web))?.Message, StringComparison.Ordinal);
+        run.World.AnswersWhy = true;
+        var error = (await run.TryDeployAsync(web))?.Message;
+        Assert.True(error?.Contains("set 'order: stop-first'", StringComparison.Ordinal), error);
         web = web with { Order = "stop-first" };
         await run.DeployAsync(web);
         Assert.Equal(4, run.CountUpdated(web));

@@ -54,6 +54,8 @@ internal sealed class Rollouts(SiteWorld world)
 {
     public SimulatedCluster Cluster => world.Cluster;
 
+    public SiteWorld World => world;
+
     /// <summary>What the last deployment has printed.</summary>
     public List<string> Output => world.Output;
 

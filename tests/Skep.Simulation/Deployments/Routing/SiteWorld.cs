@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Skep.Api.Swarm.View;
 using Skep.Client;
 using Skep.Docker.Access;
 using Skep.Planning;
@@ -30,6 +32,9 @@ internal sealed class SiteWorld
 
     /// <summary>Until then, the manager refuses connections.</summary>
     public TimeSpan RestartsUntil { get; set; }
+
+    /// <summary>Whether an admin gets the answers of skep why, which the API would compute on the thread pool.</summary>
+    public bool AnswersWhy { get; set; }
 
     public List<string> Output { get; } = [];
 
@@ -71,6 +76,7 @@ internal sealed class SiteWorld
     public DockerApi Connect(Permit permit) => DockerApi.Connect(
         new ClientConnection(Cluster, request => _loop.Now < RestartsUntil
             ? throw new HttpRequestException(HttpRequestError.ConnectionError, "connection refused")
+            : AnswersWhy && request.Path.Split('/') is ["", "skep", "view", "why", var id] ? Task.FromResult(Why(id))
             : UsesThreadPool(request) ? Task.FromResult(ApiResponse.Error(503, "unavailable"))
             : _api.SendAsync(request with { Permit = permit })),
         "simulation", new(Cluster.Clock.ForProcess(() => true), RetryPolicy.DefaultTimeout, Output.Add));
@@ -88,6 +94,10 @@ internal sealed class SiteWorld
             return e;
         }
     }
+
+    private ApiResponse Why(string serviceId) => new(200, JsonSerializer.Serialize(
+        new StatePicture(Cluster.State.Clone(), _api.Status, Cluster.Clock.Wall).Why(serviceId),
+        View.ViewJson.Default.IReadOnlyListProblem));
 
     /// <summary>With stock managers, the explanation of a failure begins with these two requests.</summary>
     private bool UsesThreadPool(ApiRequest request)
