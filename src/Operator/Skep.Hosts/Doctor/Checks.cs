@@ -44,6 +44,7 @@ public static class Checks
         new("TLS users", true, ExposureChecks.Users),
         new("rotation of the keys", true, RotationChecks.Find),
         new("project isolation", false, IsolationChecks.Find),
+        new("limits on shared resources", false, LimitChecks.Find),
         new("advertised addresses", false, NetworkChecks.Addresses),
         new("free addresses in subnets", false, NetworkChecks.Subnets),
         new("overlapping subnets", false, OverlapChecks.Find),
