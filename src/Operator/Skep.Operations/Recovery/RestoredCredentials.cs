@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Docker.Access;
+using Skep.Operations.Clusters;
 
 namespace Skep.Operations.Recovery;
 
@@ -31,6 +32,8 @@ internal sealed record RestoredCredentials(IReadOnlyList<string> Tokens, UserLis
             context.Warn("these users have the credentials of the backup, even if they were revoked or renewed after it: "
                 + $"{string.Join(", ", names)}. To revoke one: skep access revoke NAME");
         }
+        if (Users.Users.Count > 0)
+            context.Errors.WriteLine($"note: the API's CA is that of the backup. If you rotated it later, do so again: {RotateKeysOperation.Command}");
         context.Errors.WriteLine("note: the permanent join tokens are those of the backup. If you rotated one after it, "
             + "do so again: docker swarm join-token --rotate worker (or manager)");
     }

@@ -132,6 +132,7 @@ public sealed class NodeTrustCommandTests : IDisposable
 
         Assert.Contains(": ann. To revoke one: skep node token revoke NAME", $"{_errors}");
         Assert.Contains(": carl. To revoke one: skep access revoke NAME", $"{_errors}");
+        Assert.Contains("skep cluster rotate-keys", $"{_errors}");
     }
 
     /// <summary>Has the trusted nodes m2 and lost, and one of the token bob that awaits approval.</summary>
