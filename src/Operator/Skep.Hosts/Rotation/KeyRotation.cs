@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
-using Skep.Hosts.Nodes;
 using Skep.Planning.Nodes;
 using Skep.Stacks.Nodes;
 
@@ -96,8 +95,8 @@ public sealed class KeyRotation(
         }
         else if (plan.Peers.Count > 0)
             await UpdatePeersAsync(plan.Peers, cancellation);
-        else if (await EndInterruptedDrainAsync(plan, cancellation))
-            return true;
+        else if (plan.Drains is [var drain, ..])
+            await EndDrainAsync(drain, cancellation);
         else if (plan.ReplacesAuthority)
             await ReplaceAuthorityAsync(cancellation);
         else if (plan.Certificates.Count > 0)
@@ -116,20 +115,10 @@ public sealed class KeyRotation(
             report(null, $"updated the WireGuard peers of {Amounts.Say((changes.Count, "host"))}");
     }
 
-    /// <returns>Whether there was one. A worker whose engine must still restart continues its drain instead.</returns>
-    private async Task<bool> EndInterruptedDrainAsync(RotationPlan plan, CancellationToken cancellation)
+    private async Task EndDrainAsync(InterruptedDrain drain, CancellationToken cancellation)
     {
-        foreach (var host in spec.Hosts.Where(host => _seen.Hosts[host.Target].EngineTls is not null))
-        {
-            if (_seen.NodeOf(host.Target) is not { } node || !node.Labels.ContainsKey(SpareManagers.MaintenanceLabel)
-                || (node.Role == HostRole.Worker && plan.Certificates.Any(change => change.Host.Target == host.Target)))
-                continue;
-            var staysDrained = host.Availability is { } wanted ? wanted == "drain" : SpareManagerRule.IsSpare(spec, _seen, host, node);
-            await DrainOf(host).EndAsync(node.Id, reactivate: !staysDrained, cancellation);
-            report(host.Target, "ended the interrupted maintenance");
-            return true;
-        }
-        return false;
+        await NamingAsync(drain.Host.Target, () => DrainOf(drain.Host).EndAsync(drain.NodeId, drain.Reactivates, cancellation));
+        report(drain.Host.Target, "ended the interrupted maintenance");
     }
 
     private async Task ReplaceAuthorityAsync(CancellationToken cancellation)

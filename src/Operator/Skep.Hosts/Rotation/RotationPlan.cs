@@ -1,5 +1,6 @@
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
+using Skep.Hosts.Nodes;
 
 namespace Skep.Hosts.Rotation;
 
@@ -10,6 +11,9 @@ public enum RotatedKeys
     WireGuard = 2,
     All = ApiAuthority | WireGuard,
 }
+
+/// <param name="Reactivates">Whether the node gets its former availability back.</param>
+public sealed record InterruptedDrain(HostSpec Host, string NodeId, bool Reactivates);
 
 /// <summary>What is left to do until no former key is accepted, in the order of the properties. Pure.</summary>
 public sealed record RotationPlan
@@ -28,6 +32,9 @@ public sealed record RotationPlan
 
     /// <summary>Hosts that still admit a removed host, or have missed a new key.</summary>
     public IReadOnlyList<HostChange.SetPeers> Peers { get; private init; } = [];
+
+    /// <summary>A worker whose engine must still restart is not among them, because it continues its drain.</summary>
+    public IReadOnlyList<InterruptedDrain> Drains { get; private init; } = [];
 
     public bool ReplacesAuthority { get; private init; }
 
@@ -65,18 +72,30 @@ public sealed record RotationPlan
 
         var rotatesAuthority = former is not null && spec.Access is not null;
         var replacesAuthority = rotatesAuthority && (former == authority || spec.Access!.AuthorityKey is null);
+        List<HostChange> certificates = !rotatesAuthority ? [] :
+        [
+            .. hosts.OrderBy(host => host.Role != HostRole.Manager).ThenBy(host => nodes[host.Target].IsLeader)
+                .SelectMany(host => CertificatesOf(spec.Access!, host, seen.Hosts[host.Target], nodes[host.Target], replacesAuthority)),
+        ];
+        var restarting = certificates.Select(change => change.Host.Target).ToHashSet();
         return new()
         {
             Began = began,
             Keys = (rotatesAuthority ? RotatedKeys.ApiAuthority : 0) | (mesh is null ? 0 : RotatedKeys.WireGuard),
             Marks = marks.Where(mark => mark.Value != present.GetValueOrDefault(mark.Key)).ToDictionary(),
             Peers = mesh is null ? [] : PeersOf(mesh, hosts, seen),
-            ReplacesAuthority = replacesAuthority,
-            Certificates = !rotatesAuthority ? [] :
+            Drains =
             [
-                .. hosts.OrderBy(host => host.Role != HostRole.Manager).ThenBy(host => nodes[host.Target].IsLeader)
-                    .SelectMany(host => CertificatesOf(spec.Access!, host, seen.Hosts[host.Target], nodes[host.Target], replacesAuthority)),
+                .. from host in hosts
+                   let node = nodes[host.Target]
+                   where rotatesAuthority && seen.Hosts[host.Target].EngineTls is not null
+                       && node.Labels.ContainsKey(SpareManagers.MaintenanceLabel)
+                       && (host.Role == HostRole.Manager || !restarting.Contains(host.Target))
+                   select new InterruptedDrain(host, node.Id,
+                       host.Availability is { } wanted ? wanted != "drain" : !SpareManagerRule.IsSpare(spec, seen, host, node)),
             ],
+            ReplacesAuthority = replacesAuthority,
+            Certificates = certificates,
             MeshHosts =
             [
                 .. hosts.Where(host => marks[host.Target].MeshKey is { } key && key == seen.Hosts[host.Target].Network.Key)

@@ -87,6 +87,8 @@ public static class RotateKeysOperation
     {
         foreach (var change in plan.Peers)
             yield return new($"{change.Host.Target}", change.Text);
+        foreach (var drain in plan.Drains)
+            yield return new($"{drain.Host.Target}", "end the interrupted maintenance");
         if (plan.ReplacesAuthority)
             yield return new(spec.Name, "create a new CA for the Docker API, and end all users' credentials");
         foreach (var change in plan.Certificates)

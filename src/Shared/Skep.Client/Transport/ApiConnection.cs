@@ -118,7 +118,8 @@ internal sealed class ApiConnection : IDisposable
             SocketException { SocketErrorCode: SocketError.AddressNotAvailable }
                 when Host.StartsWith("unix://", StringComparison.Ordinal) => "no such socket",
             _ when Host.StartsWith("tcp://", StringComparison.Ordinal) && !HasMetManager && WasCutOff(failure) =>
-                $"{failure.GetBaseException().Message.TrimEnd('.')}; with TLS, your certificate may have expired or been revoked",
+                $"{failure.GetBaseException().Message.TrimEnd('.')}; with TLS, your certificate may have expired or been revoked, "
+                + "or the cluster's CA was rotated",
             SocketException socket => new SocketException((int)socket.SocketErrorCode).Message,
             IOException => "the connection was closed",
             _ => failure.Message,
