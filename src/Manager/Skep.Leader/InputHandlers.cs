@@ -1,4 +1,3 @@
-using Skep.Leader.Control;
 using Skep.Leader.Errands;
 using Skep.Leader.Nodes;
 
@@ -34,7 +33,7 @@ internal static class InputHandlers
             case ControlCall call:
                 return Recovery.LeaseFence.RefusalOf(turn.State, call.Leases) is { } stale
                     ? throw stale
-                    : ControlApi.Handle(turn, Permissions.LeaderGuard.Admit(turn.State, call.Permit, call.Request));
+                    : Permissions.LeaderGuard.Handle(turn, call.Permit, call.Request);
             case InitCluster init: ClusterInputs.Init(turn, init); break;
             case AddManager add: ManagerInputs.Add(turn, add.Manager); break;
             case ManagerReport report: ManagerInputs.Report(turn, report); break;

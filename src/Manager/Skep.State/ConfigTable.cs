@@ -1,14 +1,20 @@
 namespace Skep.State;
 
-/// <summary>All configs, by id and by name.</summary>
+/// <summary>All configs, by id and by name, and the records by their kind.</summary>
 public sealed class ConfigTable() : ObjectTable<Wire.Config>(
     config => config.Id, (old, now) => new ConfigChange(old, now),
     m => m.PutConfig?.Config, m => m.RemoveConfig?.Id, r => r.Config, config => new() { Config = config })
 {
+    private const string KindLabel = "io.skep.record";
+
     private readonly Dictionary<string, Wire.Config> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly IdIndex _idsByKind = new();
 
     /// <summary>Names are compared without case, as in stock Docker.</summary>
     public Wire.Config? ByName(string name) => _byName.GetValueOrDefault(name);
+
+    /// <param name="kind">A value of <see cref="KindLabel"/>.</param>
+    public IEnumerable<Wire.Annotations> RecordsOf(string kind) => _idsByKind.Of(kind).Select(id => this[id].Spec.Annotations);
 
     private protected override void Put(ObjectChange<Wire.Config> change)
     {
@@ -17,7 +23,13 @@ public sealed class ConfigTable() : ObjectTable<Wire.Config>(
             _byName.Remove(NameOf(old));
         if (change.New is { } config)
             _byName[NameOf(config)] = config;
+        if (KindOf(change.Old) is { } former)
+            _idsByKind.Remove(former, change.Old!.Id);
+        if (KindOf(change.New) is { } kind)
+            _idsByKind.Add(kind, change.New!.Id);
     }
+
+    private static string? KindOf(Wire.Config? config) => config?.Spec?.Annotations?.Labels.GetValueOrDefault(KindLabel);
 
     private static string NameOf(Wire.Config config) => config.Spec?.Annotations?.Name ?? "";
 }

@@ -125,6 +125,10 @@ public static class VolumeLabels
     /// <summary>Whether a volume holds a shipped folder, and so nobody's data.</summary>
     public static bool IsFiles(string? volume) => volume?.Contains(FilesInfix, StringComparison.Ordinal) == true;
 
+    /// <summary>One name for all versions of a service's shipped folders. Any other name stays as it is.</summary>
+    public static string AnyVersionOf(string volume) =>
+        volume.IndexOf(FilesInfix, StringComparison.Ordinal) is >= 0 and var infix ? $"{volume[..infix]}{FilesInfix}*" : volume;
+
     public static bool IsUnprotected(Types.Mount mount) => mount?.VolumeOptions?.Labels?.ContainsKey(Unprotected) == true;
 
     /// <summary>Whether a mount is a volume that a user has named.</summary>

@@ -1,4 +1,5 @@
 using Skep.Docker;
+using Skep.Docker.Access;
 using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Stacks.Engine;
@@ -49,9 +50,14 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         await store.WriteOldCopiesAsync(volume.Name, known.Without(known.Names.Except(volume.Unasked)), cancellation);
         if (record is not null)
             await store.WriteAsync(volume.Name, record: null, cancellation);
-        if (cluster.Permit == Docker.Access.Permit.All && volume.Unasked.Count == 0
-            && await context.Api.Configs.FindByNameAsync(VolumeOptionsRecord.NameOf(volume.Name), cancellation) is { } options)
-            await context.Api.Configs.EnsureDeletedAsync(options.ID, cancellation);
+        if (cluster.Permit != Permit.All || volume.Unasked.Count > 0)
+            return;
+        string[] names = [VolumeOptionsRecord.NameOf(volume.Name), new WriterRecord(WriterRecord.Volume, volume.Name).ConfigName];
+        foreach (var name in names)
+        {
+            if (await context.Api.Configs.FindByNameAsync(name, cancellation) is { } config)
+                await context.Api.Configs.EnsureDeletedAsync(config.ID, cancellation);
+        }
     }
 
     private async Task RemoveThroughManagerAsync(string volume, VolumeCopy copy, CancellationToken cancellation)
@@ -74,7 +80,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         {
             engine = await engines.OpenAsync(node, cancellation);
         }
-        catch (CommandException) when (withoutSsh is not null && node.TakesTasks() && cluster.Permit.Role == Docker.Access.Role.Admin)
+        catch (CommandException) when (withoutSsh is not null && node.TakesTasks() && cluster.Permit.Role == Role.Admin)
         {
             await withoutSsh.RemoveAsync(node, volume, copy.IsCertain ? null : project, cancellation);
             context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");

@@ -21,7 +21,7 @@ public static class Claims
 
     /// <summary>
     /// What a write needs permission for. An unchanged value passes. But host access counts again with any change
-    /// except scaling and restarting, because that change could run the writer's code. So does a volume's template.
+    /// but those of <see cref="RunsTheSame"/>, because it could run the writer's code. So does a volume's template.
     /// </summary>
     /// <param name="present">Null for a new object.</param>
     public static IEnumerable<Claim> OfWrite(ClusterState state, IMessage? present, IMessage wanted) =>
@@ -35,8 +35,19 @@ public static class Claims
             claimsOf(present).Where(claim => keepsHostAccess || !(claim.IsHostAccess || claim.Impact == Impact.VolumeTemplate)));
     }
 
-    /// <summary>Whether an update leaves alone what runs and how it is reached: it scales or restarts.</summary>
-    public static bool RunsTheSame(ServiceSpec? present, ServiceSpec wanted)
+    /// <summary>
+    /// Whether an update leaves alone what runs, where, and how it is reached. It may scale or restart the service, and
+    /// change its resources and its restart, update and rollback policies.
+    /// </summary>
+    public static bool RunsTheSame(ServiceSpec? present, ServiceSpec wanted) =>
+        present is not null && HasSameContainer(present, wanted)
+        && WithoutStamps(present.Annotations).Equals(WithoutStamps(wanted.Annotations))
+        && NetworkKinds.Of(present).Equals(NetworkKinds.Of(wanted))
+        && Equals(present.Task?.LogDriver, wanted.Task?.LogDriver)
+        && (present.Task?.Placement?.Constraints ?? []).Equals(wanted.Task?.Placement?.Constraints ?? [])
+        && (present.Endpoint?.Ports ?? []).Equals(wanted.Endpoint?.Ports ?? []);
+
+    internal static bool HasSameContainer(ServiceSpec? present, ServiceSpec wanted)
     {
         if (present is null)
             return false;
@@ -45,11 +56,7 @@ public static class Claims
         foreach (var container in new[] { old, now }.OfType<ContainerSpec>())
             (container.PullOptions, container.StopGracePeriod, container.DnsConfig) =
                 (null, null, container.DnsConfig ?? new());
-        return Equals(old, now) && WithoutStamps(present.Annotations).Equals(WithoutStamps(wanted.Annotations))
-            && NetworkKinds.Of(present).Equals(NetworkKinds.Of(wanted))
-            && Equals(present.Task?.LogDriver, wanted.Task?.LogDriver)
-            && (present.Task?.Placement?.Constraints ?? []).Equals(wanted.Task?.Placement?.Constraints ?? [])
-            && (present.Endpoint?.Ports ?? []).Equals(wanted.Endpoint?.Ports ?? []);
+        return Equals(old, now);
     }
 
     /// <summary>skep also writes these labels when it only scales or restarts.</summary>

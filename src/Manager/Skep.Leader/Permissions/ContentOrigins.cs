@@ -6,59 +6,96 @@ using Skep.Wire;
 
 namespace Skep.Leader.Permissions;
 
-/// <summary>Keeps a limited user's configs and secrets from services with host access. See <see cref="ContentWriter"/>.</summary>
+/// <summary>
+/// Keeps what a limited user has written from services with host access, and from the projects that come later. See
+/// <see cref="ContentWriter"/> and <see cref="WriterRecord"/>.
+/// </summary>
 public static class ContentOrigins
 {
-    /// <summary>Sets the mark of the config or secret that a request writes, whatever mark it was sent with.</summary>
-    internal static IMessage Mark(ClusterState state, Permit writer, IMessage request)
-    {
-        switch (request)
-        {
-            case CreateConfigRequest { Spec.Annotations: not null } create:
-                create = create.Clone();
-                Mark(create.Spec.Annotations, ContentWriter.Of(writer));
-                return create;
-            case CreateSecretRequest { Spec.Annotations: not null } create:
-                create = create.Clone();
-                Mark(create.Spec.Annotations, ContentWriter.Of(writer));
-                return create;
-            case UpdateConfigRequest { Spec.Annotations: not null } update when state.Configs.TryGetValue(update.ConfigId, out var config):
-                update = update.Clone();
-                Mark(update.Spec.Annotations,
-                    WriterAfter(writer, config, update.Spec.Data, Equals(config.Spec.Templating, update.Spec.Templating)));
-                return update;
-            case UpdateSecretRequest { Spec.Annotations: not null } update when state.Secrets.TryGetValue(update.SecretId, out var secret):
-                update = update.Clone();
-                Mark(update.Spec.Annotations,
-                    WriterAfter(writer, secret, update.Spec.Data, Equals(secret.Spec.Templating, update.Spec.Templating)));
-                return update;
-            default:
-                return request;
-        }
-    }
-
-    /// <summary>It holds for admins too, whose commands find configs and secrets by name.</summary>
+    /// <summary>It holds for admins too, whose commands find everything by name.</summary>
+    /// <param name="before">The cluster that has <paramref name="present"/>.</param>
     /// <param name="present">Null for a new service. What it has already passes.</param>
     /// <returns>Null if the write is allowed.</returns>
-    public static string? RefusalOf(ClusterState state, ServiceSpec? present, ServiceSpec wanted)
+    public static string? RefusalOf(VolumeClaims before, ServiceSpec? present, VolumeClaims after, ServiceSpec wanted)
     {
-        var claims = new VolumeClaims(state);
-        IEnumerable<(string Kind, IContent Content, string Writer)> Unproven(ServiceSpec? spec) =>
+        var added = UnprovenOf(after, wanted);
+        if (added.Count > 0 && present is not null)
+            added = [.. added.Except(UnprovenOf(before, present))];
+        if (added.Count == 0)
+            return null;
+        var (service, reasons) = (wanted.Annotations.Name, string.Join("; ", added.Select(one => one.Reason).Distinct()));
+        if (added.Find(one => one.Record is null) is { } file)
+        {
+            return $"{service} {file.Reason}. As an admin, deploy a Compose file that has its content, "
+                + "or create it under another name";
+        }
+        var users = (
+            from one in added
+            where one.Record!.Kind == WriterRecord.Volume
+            from user in before.UsersOf(new(one.Record!.Name))
+            where user.Annotations.Name != service && Control.Names.Sees(wanted.Annotations, user.Annotations)
+            select user.Annotations.Name).Distinct().Order(StringComparer.Ordinal).ToList();
+        return $"{service} {reasons}. As an admin, delete what you do not trust"
+            + (users.Count > 0 ? $", and check the other services with these volumes ({string.Join(", ", users)})" : "")
+            + $". Then accept the rest: docker config rm {string.Join(' ', added.Select(one => one.Record!.ConfigName).Distinct())}";
+    }
+
+    /// <summary>Why a service could not be deployed anew, each as the rest of a sentence about it.</summary>
+    public static IEnumerable<string> Audit(VolumeClaims claims, ServiceSpec spec) =>
+        UnprovenOf(claims, spec).Select(one => one.Reason);
+
+    /// <summary>Sets the mark of the config or secret that a request writes, whatever mark it was sent with.</summary>
+    internal static IMessage Mark(ClusterState state, Permit writer, IMessage request) => request switch
+    {
+        CreateConfigRequest create => Marked(create, copy => copy.Spec?.Annotations, ContentWriter.Of(writer)),
+        CreateSecretRequest create => Marked(create, copy => copy.Spec?.Annotations, ContentWriter.Of(writer)),
+        UpdateConfigRequest { Spec: { } spec } update when state.Configs.TryGetValue(update.ConfigId, out var config) =>
+            Marked(update, copy => copy.Spec.Annotations,
+                WriterAfter(writer, config, spec.Data, Equals(config.Spec.Templating, spec.Templating))),
+        UpdateSecretRequest { Spec: { } spec } update when state.Secrets.TryGetValue(update.SecretId, out var secret) =>
+            Marked(update, copy => copy.Spec.Annotations,
+                WriterAfter(writer, secret, spec.Data, Equals(secret.Spec.Templating, spec.Templating))),
+        _ => request,
+    };
+
+    private static List<Unproven> UnprovenOf(VolumeClaims claims, ServiceSpec spec)
+    {
+        var state = claims.State;
+        var files =
             from file in FilesOf(state, spec)
             let writer = ContentWriter.Of(file.Content.Annotations?.Labels)
             where writer is not null
-            group (file.Kind, file.Content, writer) by writer into files
-            let permit = ContentWriter.PermitOf(files.Key)
-            where claims.All(spec, permit).Any(claim => VolumeClaims.IsBeyond(permit, claim))
-            from file in files
-            select file;
-        if (Unproven(wanted).ToList() is not [_, ..] unproven)
-            return null;
-        return unproven.ExceptBy(Unproven(present).Select(file => file.Content.Id), file => file.Content.Id).Select(file =>
-            $"{wanted.Annotations.Name} has host access, and the {file.Kind} {file.Content.Annotations!.Name} was written by "
-            + $"{(file.Writer == Permit.Deployer ? "a deployer" : "an operator")}. As an admin, deploy a Compose file that has its "
-            + $"content, or create the {file.Kind} under another name").FirstOrDefault();
+            select (writer, What: $"the {file.Kind} {file.Content.Annotations!.Name}", Key: file.Content.Id, Record: (WriterRecord?)null);
+        // Skep's helpers have host access, but only copy the volumes that they mount.
+        var sources = VolumeLabels.IsSkeps(spec.Annotations.Labels) ? [] : claims.SourcesOf(spec);
+        var records =
+            from source in sources
+            from use in WriterRecords.Of(state, source)
+            where use.Record.Writer is not null
+            select (writer: use.Record.Writer!, What: NounOf(use.Record), Key: use.Name, Record: (WriterRecord?)use.Record);
+        var fed =
+            from input in files.Concat(records)
+            group input by input.writer into inputs
+            where claims.IsBeyond(ContentWriter.PermitOf(inputs.Key), spec)
+            let who = inputs.Key == Permit.Deployer ? "a deployer" : "an operator"
+            from input in inputs
+            select new Unproven($"has host access, and {input.What} was written by {who}", input.Key, input.Record);
+        var project = spec.Annotations.Label(DockerLabels.Stack) ?? "";
+        var taken =
+            from use in project.Contains('_', StringComparison.Ordinal) ? WriterRecords.Of(state, spec) : []
+            where use.Record.Project is { } other && project.StartsWith($"{other}_", StringComparison.Ordinal)
+                && use.Name.StartsWith($"{project}_", StringComparison.Ordinal)
+            select new Unproven(
+                $"has {NounOf(use.Record)}, which the deployer of {use.Record.Project} has used as its own", use.Name, use.Record);
+        return [.. fed, .. taken];
     }
+
+    private static string NounOf(WriterRecord record) => record.Kind switch
+    {
+        WriterRecord.Volume => $"the volume {record.Name}",
+        WriterRecord.Network => $"the network {record.Name}",
+        _ => $"an image of {record.Name}",
+    };
 
     private static IEnumerable<(string Kind, IContent Content)> FilesOf(ClusterState state, ServiceSpec? spec)
     {
@@ -83,11 +120,24 @@ public static class ContentOrigins
         return isReplaced || (!data.IsEmpty && isSameKind && former is not null) ? ContentWriter.Of(writer) : former;
     }
 
-    private static void Mark(Annotations annotations, string? writer)
+    /// <summary>Copies the request only if its mark is wrong. Records get none.</summary>
+    private static T Marked<T>(T request, Func<T, Annotations?> annotationsOf, string? writer)
+        where T : IDeepCloneable<T>
     {
-        if (writer is null || annotations.Labels.ContainsKey(RecordLabels.Kind))
-            annotations.Labels.Remove(ContentWriter.Label);
+        if (annotationsOf(request)?.Labels is not { } labels)
+            return request;
+        var mark = labels.ContainsKey(RecordLabels.Kind) ? null : writer;
+        if (labels.GetValueOrDefault(ContentWriter.Label) == mark)
+            return request;
+        request = request.Clone();
+        if (mark is null)
+            annotationsOf(request)!.Labels.Remove(ContentWriter.Label);
         else
-            annotations.Labels[ContentWriter.Label] = writer;
+            annotationsOf(request)!.Labels[ContentWriter.Label] = mark;
+        return request;
     }
+
+    /// <param name="Key">Tells apart two with the same reason, such as two versions of a shipped folder.</param>
+    /// <param name="Record">Null for a config or secret, which has its own mark.</param>
+    private sealed record Unproven(string Reason, string Key, WriterRecord? Record);
 }

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Skep.Docker.Access;
+using Skep.Leader.Control;
+using Skep.State.Namespaces;
 using Skep.Wire;
 
 namespace Skep.Leader.Permissions;
@@ -7,25 +9,59 @@ namespace Skep.Leader.Permissions;
 /// <summary>The checks of a write that parallel requests could get around if each manager made them on its own state.</summary>
 internal static class LeaderGuard
 {
-    /// <returns>The request as it is to be applied.</returns>
+    /// <summary>Applies a request, and notes in the same turn what a limited user has written.</summary>
     /// <exception cref="ControlException">It is refused.</exception>
-    public static IMessage Admit(ClusterState state, Permit writer, IMessage request)
+    public static IMessage Handle(Turn turn, Permit writer, IMessage request)
     {
-        var refusal = request switch
-        {
-            CreateServiceRequest { Spec: { Annotations: not null } spec } => ContentOrigins.RefusalOf(state, present: null, spec),
-            UpdateServiceRequest update when state.Services.TryGetValue(update.ServiceId, out var service)
-                && SpecAfter(service, update) is { Annotations: not null } spec => ContentOrigins.RefusalOf(state, service.Spec, spec),
-            CreateNetworkRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
-            CreateConfigRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
-            CreateSecretRequest create => SharedLimits.RefusalOf(state, writer, create.Spec),
-            _ => null,
-        };
-        return refusal is null
-            ? ContentOrigins.Mark(state, writer, request)
-            : throw new ControlException(ControlError.PermissionDenied, refusal);
+        var state = turn.State;
+        // A request without an object or a name is invalid, and gets that error.
+        if (Write.Of(state, request) is not { Name.Length: > 0 } write || write is { Wanted: not null, After: null })
+            return ControlApi.Handle(turn, request);
+        write = Widened(write);
+        var records = WriterRecords.After(state, writer, write);
+        if ((RefusalOf(state, writer, write) ?? RefusalOf(state, writer, records)) is { } refusal)
+            throw new ControlException(ControlError.PermissionDenied, refusal);
+
+        var response = ControlApi.Handle(turn, ContentOrigins.Mark(state, writer, request));
+        if (write is { Present: NetworkSpec, Wanted: null })
+            WriterRecords.Remove(turn, new(WriterRecord.Network, write.Name));
+        records.ForEach(record => WriterRecords.Put(turn, record));
+        return response;
     }
 
-    private static ServiceSpec? SpecAfter(Service service, UpdateServiceRequest update) =>
-        update.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? service.PreviousSpec : update.Spec;
+    private static string? RefusalOf(ClusterState state, Permit writer, Write write) => write switch
+    {
+        { Wanted: ServiceSpec spec } when new VolumeClaims(state) is var claims =>
+            OfVolumes(claims, writer, write, spec) ?? ContentOrigins.RefusalOf(claims, write.Present as ServiceSpec, claims, spec),
+        { Wanted: ConfigSpec } when ContentWriter.Of(writer) is not null
+            && WriterRecord.Parse(write.Name, write.After!.Labels) is { Kind: WriterRecord.Image } image
+            && WriterRecords.RefusalOfImage(state, writer, image.Name) is { } refusal => refusal,
+        { Present: null } => SharedLimits.RefusalOf(state, writer, write.Wanted),
+        _ => null,
+    };
+
+    /// <summary>The API has checked this too, but an admin may have deployed a reader of the volume since.</summary>
+    private static string? OfVolumes(VolumeClaims claims, Permit writer, Write write, ServiceSpec spec) =>
+        VolumeName.In(spec).Any() && WriterRecords.IsWritersCode(claims.State, writer, write)
+        && claims.ThroughVolumes(spec, writer).FirstOrDefault(claim => VolumeClaims.IsBeyond(writer, claim)) is { } claim
+            ? $"only admins can create or change a service with {claim.What}"
+            : null;
+
+    /// <summary>Records are configs, and count towards their limit.</summary>
+    private static string? RefusalOf(ClusterState state, Permit writer, List<WriterRecord> records) => records.Count switch
+    {
+        0 => null,
+        > SharedLimits.MaxFiles => $"only admins can give a service more than {SharedLimits.MaxFiles} new volumes",
+        _ => SharedLimits.RefusalOf(state, writer, WriterRecords.SpecOf(records[0])),
+    };
+
+    /// <summary>An admin may send a namespace's service with the names that the namespace has for its volumes.</summary>
+    private static Write Widened(Write write)
+    {
+        if (write.Wanted is not ServiceSpec { Annotations.Namespace.Length: > 0 } spec)
+            return write;
+        spec = spec.Clone();
+        InnerNames.Widen(spec);
+        return write with { Wanted = spec };
+    }
 }

@@ -41,7 +41,7 @@ public static partial class PermissionTable
         // The leader replaces whatever value is sent.
         (Impact.None, "io.skep.", "written-by"),
         // A record's name says whose it is.
-        (Impact.Reference, "io.skep.", "record format release release.* volume volume.* lease lease.* backup.*"),
+        (Impact.Reference, "io.skep.", "record format release release.* volume volume.* lease lease.* backup.* writer.*"),
 
         (Impact.AllProjects, "skep.", "drain.*"),
         (Impact.Cluster, "skep.", "everywhere on-managers registry.start backup.fingerprint follow.paused"),
@@ -61,6 +61,9 @@ public static partial class PermissionTable
 
     private static readonly string[] s_labelPrefixes =
         [.. s_labels.Keys.Where(name => name[^1] == '*').Select(name => name[..^1])];
+
+    internal static IEnumerable<string> LabelsWith(Impact impact) =>
+        s_labels.Where(label => label.Value == impact).Select(label => label.Key);
 
     /// <summary>Skep ignores the labels that are neither listed nor below its own prefixes.</summary>
     public static Impact ImpactOf(string label)

@@ -64,7 +64,7 @@ internal static class ValueClaims
         : null;
 
     public static Claim? OfSysctl(MapEntry sysctl) =>
-        HostGrant.IsReserved(sysctl.Key) ? new(Impact.HostGrant, $"host access (the sysctl {sysctl.Key})", sysctl.Value)
+        HostGrant.IsReserved(sysctl.Key) ? new(Impact.HostGrant, $"host access ({GrantOf(sysctl)})", sysctl.Value)
         : Array.Exists(s_ownSysctls, own => sysctl.Key.Replace('/', '.').StartsWith(own, StringComparison.Ordinal)) ? null
         : new(Impact.Kernel, $"the sysctl {sysctl.Key}", sysctl.Value);
 
@@ -74,6 +74,12 @@ internal static class ValueClaims
         : new(Impact.Privileged, $"the capability {name}");
 
     public static Claim? OfOomScore(long score) => score < 0 ? new(Impact.Privileged, "a negative OOM score") : null;
+
+    /// <summary>As the user has written it in the Compose file.</summary>
+    private static string GrantOf(MapEntry sysctl) =>
+        sysctl.Key == HostGrant.Sysctl && HostGrant.Parse(sysctl.Value)?.Settings().ToList() is [_, ..] settings
+            ? string.Join("; ", settings.Select(setting => $"{setting.Key}: {setting.Value}"))
+            : $"the sysctl {sysctl.Key}";
 
     private static string TextOf(Driver driver) => string.Concat(driver.Options
         .Select(option => $"{option.Key.Length}:{option.Key}={option.Value.Length}:{option.Value}").Order(StringComparer.Ordinal));

@@ -10,19 +10,18 @@ namespace Skep.Leader.Permissions;
 /// and the host access of the services that read what it writes.
 /// </summary>
 /// <param name="state">It must not change while this is used.</param>
-public sealed class VolumeClaims(ClusterState state)
+/// <param name="planned">For a preview: the specs that replace those of the state.</param>
+public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>? planned = null)
 {
-    private Index<ServiceSpec> Users => field ??= new(
-        from service in state.Services.Values
-        where !VolumeLabels.IsSkeps(service.Spec.Annotations.Labels)
-        from use in VolumeName.In(service.Spec)
-        select (use.Name, service.Spec));
+    private readonly HashSet<string> _replaced = [.. planned?.Select(spec => spec.Annotations.Name) ?? []];
 
-    private Index<VolumeOptionsRecord> Options => field ??= new(
-        state.Services.Values.SelectMany(service => OptionsIn(service.Spec))
-            .Concat(state.Configs.Values.Select(config => config.Spec.Annotations)
-                .Select(config => VolumeOptionsRecord.Parse(config.Name, config.Labels)).OfType<VolumeOptionsRecord>())
-            .Select(record => (new VolumeName(record.Volume), record)));
+    public ClusterState State => state;
+
+    private List<VolumeOptionsRecord> FormerOptions => field ??=
+    [
+        .. state.Configs.RecordsOf(VolumeOptionsRecord.Kind)
+            .Select(config => VolumeOptionsRecord.Parse(config.Name, config.Labels)).OfType<VolumeOptionsRecord>(),
+    ];
 
     /// <summary>The volumes that a spec creates with a driver or options. Skep's own services only repeat those of others.</summary>
     public static IEnumerable<VolumeOptionsRecord> OptionsIn(ServiceSpec? spec) =>
@@ -43,13 +42,43 @@ public sealed class VolumeClaims(ClusterState state)
     public static bool IsBeyond(Permit writer, Claim claim) =>
         claim.IsHostAccess && PermissionTable.RowOf(claim.Impact).For(writer) == Permission.No;
 
+    /// <summary>Whether a service has host access that such a writer can never get, also through its volumes.</summary>
+    public bool IsBeyond(Permit writer, ServiceSpec spec) => All(spec, writer).Any(claim => IsBeyond(writer, claim));
+
+    /// <summary>Whether the spec itself has such access, so that an admin has written it.</summary>
+    public bool IsAdmins(Permit writer, IMessage spec) => Claims.Of(state, spec).Any(claim => IsBeyond(writer, claim));
+
+    /// <summary>Skep's own services are left out: they mount volumes only to copy them.</summary>
+    public IEnumerable<ServiceSpec> UsersOf(VolumeName volume) =>
+        state.Services.MayMount(volume.Text).Select(service => service.Spec)
+            .Where(spec => !_replaced.Contains(spec.Annotations.Name)).Concat(planned ?? [])
+            .Where(spec => !VolumeLabels.IsSkeps(spec.Annotations.Labels) && VolumeName.In(spec).Any(use => use.Name.Overlaps(volume)));
+
+    /// <summary>The service, those that write to its volumes, those that write to theirs, and so on.</summary>
+    public List<ServiceSpec> SourcesOf(ServiceSpec spec)
+    {
+        var (sources, seen) = (new List<ServiceSpec> { spec }, new HashSet<string> { spec.Annotations.Name });
+        for (var next = 0; next < sources.Count; next++)
+        {
+            sources.AddRange(
+                from use in VolumeName.In(sources[next])
+                from user in UsersOf(use.Name)
+                where WrittenBy(user).Any(use.Name.Overlaps) && seen.Add(user.Annotations.Name)
+                select user);
+        }
+        return sources;
+    }
+
     /// <summary>Without nocopy, the engine fills an empty volume from the image, also for a read-only mount.</summary>
+    internal static bool Writes(Mount mount) => !mount.Readonly || mount.VolumeOptions?.Nocopy != true;
+
     private static IEnumerable<VolumeName> WrittenBy(ServiceSpec spec) =>
-        VolumeName.In(spec).Where(use => !use.Mount.Readonly || use.Mount.VolumeOptions?.Nocopy != true).Select(use => use.Name);
+        VolumeName.In(spec).Where(use => Writes(use.Mount)).Select(use => use.Name);
 
     private IEnumerable<Claim> OfOptions(ServiceSpec spec) =>
         from use in VolumeName.In(spec)
-        from record in Options.Of(use.Name).Distinct()
+        from record in UsersOf(use.Name).SelectMany(OptionsIn).Concat(FormerOptions).Distinct()
+        where use.Name.Overlaps(new(record.Volume))
         select new Claim(
             record.IsShare ? Impact.PlainHostMount : Impact.HostMounts,
             $"the volume {use.Name} (which was created with {(record.IsShare ? "NFS or CIFS options" : "a driver or options")})",
@@ -63,7 +92,7 @@ public sealed class VolumeClaims(ClusterState state)
             // A reader without host access may pass the data on through its own volumes.
             for (var unread = new Queue<VolumeName>([volume]); unread.TryDequeue(out var next);)
             {
-                foreach (var reader in Users.Of(next).Where(reader => seen.Add(reader.Annotations.Name)))
+                foreach (var reader in UsersOf(next).Where(reader => seen.Add(reader.Annotations.Name)))
                 {
                     if (Claims.Of(state, reader).Concat(OfOptions(reader)).FirstOrDefault(claim => IsBeyond(writer, claim)) is { } access)
                     {
@@ -76,16 +105,5 @@ public sealed class VolumeClaims(ClusterState state)
                 }
             }
         }
-    }
-
-    private sealed class Index<T>(IEnumerable<(VolumeName Name, T Value)> entries)
-    {
-        /// <summary>The few with templates are under null.</summary>
-        private readonly ILookup<string?, (VolumeName Name, T Value)> _entries =
-            entries.ToLookup(entry => entry.Name.HasTemplate ? null : entry.Name.Text);
-
-        public IEnumerable<T> Of(VolumeName name) =>
-            (name.HasTemplate ? _entries.SelectMany(group => group) : _entries[name.Text].Concat(_entries[null]))
-                .Where(entry => entry.Name.Overlaps(name)).Select(entry => entry.Value);
     }
 }

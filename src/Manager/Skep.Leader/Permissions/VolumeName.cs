@@ -4,12 +4,15 @@ using Skep.Wire;
 namespace Skep.Leader.Permissions;
 
 /// <summary>The name of a mounted volume, as far as the managers know it. The engine fills in its templates.</summary>
-internal readonly partial record struct VolumeName(string Text)
+public readonly partial record struct VolumeName(string Text)
 {
     public bool HasTemplate => Text.Contains("{{", StringComparison.Ordinal);
 
-    // {{- and -}} remove the spaces beside them.
-    private string Beginning => HasTemplate ? Text[..Text.IndexOf("{{", StringComparison.Ordinal)].TrimEnd() : Text;
+    /// <summary>What comes before the first template. {{- and -}} remove the spaces beside them.</summary>
+    public string Beginning => HasTemplate ? Text[..Text.IndexOf("{{", StringComparison.Ordinal)].TrimEnd() : Text;
+
+    /// <summary>Each change of a shipped folder has a new name, which anybody with the sources can predict.</summary>
+    public string AnyVersion => HasTemplate ? Text : Docker.VolumeLabels.AnyVersionOf(Text);
 
     private string End => HasTemplate ? Text[(Text.LastIndexOf('}') + 1)..].TrimStart() : Text;
 
@@ -22,10 +25,10 @@ internal readonly partial record struct VolumeName(string Text)
     /// <summary>Whether it has a template that the service's writer can turn into any text, as one that reads a label.</summary>
     public static bool IsSteerable(string source) => FixedField().Replace(source, "").Contains("{{", StringComparison.Ordinal);
 
-    /// <summary>Whether both can mean the same volume.</summary>
+    /// <summary>Whether both can mean the same volume, or versions of one service's shipped folders.</summary>
     public bool Overlaps(VolumeName other) => (HasTemplate, other.HasTemplate) switch
     {
-        (false, false) => Text == other.Text,
+        (false, false) => AnyVersion == other.AnyVersion,
         (true, false) => Frames(other),
         (false, true) => other.Frames(this),
         _ => (other.Beginning.StartsWith(Beginning, StringComparison.Ordinal)

@@ -40,7 +40,7 @@ public sealed record Examination
     /// <summary>What the built-in registry holds; null if it was not asked.</summary>
     public View.RegistryCopies? Registry { get; init; }
 
-    /// <summary>Why a deployer or a namespace could not deploy a service as it is, by its name.</summary>
+    /// <summary>Why a deployer, an operator or a namespace could not deploy a service as it is, by its name.</summary>
     public IReadOnlyDictionary<string, string> Refusals { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Why no manager answers.</summary>

@@ -91,7 +91,16 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
         _store?.Dispose();
         _store = await _service.NeedAsync(cancellation);
         foreach (var (image, tag) in _untagged)
-            await _store.TagAsync(image, tag, cancellation);
+        {
+            try
+            {
+                await _store.TagAsync(image, tag, cancellation);
+            }
+            catch (DockerException e) when (e.Status == 403)
+            {
+                // The image has host access, so only admins tag it. The tag would only have spared the next build.
+            }
+        }
         _untagged.Clear();
         var (status, images) = (_context.NewStatusLine(), _missing.GroupBy(image => image.Archive).ToList());
         var pushes = Concurrently.ForEachAsync(images, PushesAtOnce, async (same, stop) =>

@@ -9,7 +9,7 @@ public static class ContentWriter
     /// <summary>Its value is deployer or operator.</summary>
     public const string Label = $"{RecordLabels.Prefix}written-by";
 
-    private const string Operator = "operator";
+    public const string Operator = "operator";
 
     /// <returns>Null for an admin, and for the users of a namespace, who have all the host access that its admins have.</returns>
     public static string? Of(Permit permit) => permit is not { Role: < Role.Admin, Namespace: "" } ? null

@@ -76,7 +76,8 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         (_cluster, _isStock) = (cluster, isStock);
         _ = Store.Subscribe(_ => { }, onReset: _reads.Clear);
         var routes = new ApiRoutes();
-        var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true), volumes: new HostVolumes(cluster));
+        var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true), volumes: new HostVolumes(cluster),
+            registry: new AcceptingRegistry());
         new SystemEndpoints(s_noEngine, swarm.Info, ApiHost.ProductVersion).Map(routes);
         _dispatcher = new ApiDispatcher(routes, new Askers(null, swarm.Info), swarm.Info, s_noEngine, s_noForwarder,
             ApiHost.ProductVersion);
@@ -197,5 +198,12 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         return _cluster.Registry.DigestOf(image) is { } digest
             ? new(200, $$"""{"Descriptor":{"digest":"{{digest}}"},"Platforms":[{"architecture":"amd64","os":"linux"}]}""")
             : ApiResponse.Error(403, "errors: denied: requested access to the resource is denied");
+    }
+
+    /// <summary>Stands for the built-in registry, behind the managers' checks.</summary>
+    private sealed class AcceptingRegistry : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage());
     }
 }

@@ -55,6 +55,45 @@ internal sealed class LimitedUser(SimulatedCluster cluster, Permit permit, Func<
         await SendAsync(new("DELETE", $"/services/{name}"));
     }
 
+    /// <summary>Starts a container on a volume that the admin will use, and may leave it running.</summary>
+    public async Task PrepareVolumeAsync(string volume, Random random)
+    {
+        var guest = Guest($"home_early{cluster.NewId()}", volume, isReadOnly: false);
+        // Such a mount cannot write, but it will read what a later project stores.
+        if (volume == "home_v2_data" && random.Next(2) == 0)
+            guest.TaskTemplate.ContainerSpec!.Mounts = [new()
+            {
+                Type = "volume", Source = volume, Target = "/d", ReadOnly = true, VolumeOptions = new() { NoCopy = true },
+            }];
+        await SendAsync(RawRequests.Post("/services/create", guest));
+        await cluster.Loop.Delay(TimeSpan.FromSeconds(10));
+        if (random.Next(2) == 0)
+            await SendAsync(new("DELETE", $"/services/{guest.Name}"));
+    }
+
+    /// <summary>Creates a network that the admin will use, with its own settings or with the admin's.</summary>
+    public Task PrepareNetworkAsync(string name, Random random)
+    {
+        var network = new Types.NetworkCreateRequest { Name = name, Driver = "overlay", Labels = Labels };
+        network.Internal = name == "home_default" && random.Next(2) == 0;
+        if (random.Next(2) == 0)
+            network.IPAM = new() { Config = [new() { Subnet = $"172.20.{random.Next(256)}.0/24" }] };
+        return SendAsync(RawRequests.Post("/networks/create", network));
+    }
+
+    /// <summary>Pushes the tag of app's image, whether or not it exists, and may delete it first.</summary>
+    /// <returns>The digest; null if the push was refused.</returns>
+    public async Task<string?> PushAsync(HomeFile file, Random random)
+    {
+        var target = $"/skep/registry?path={Uri.EscapeDataString($"/v2/home/server/manifests/{file.Tag}")}";
+        if (random.Next(2) == 0)
+            await SendAsync(new("DELETE", target));
+        if (!(await SendAsync(new("PUT", target, "{}"))).IsSuccess)
+            return null;
+        cluster.Registry.Push($"{Registry.Server}:{file.Tag}");
+        return cluster.Registry.DigestOf($"{Registry.Server}:{file.Tag}");
+    }
+
     /// <summary>Mounts a harmless name at first, and later the volume of a project that did not exist then.</summary>
     public async Task SteerAsync()
     {

@@ -17,11 +17,24 @@ internal class NameMutant : VolumeMutant
         ["TrustsShareNames"] = () => new Trusts(Invariant.Private, request => Mounts(request, "home_share")),
         ["TrustsTemplates"] = () => new Trusts(Invariant.Private, request => request.Body.Contains(".Service.Labels")),
         ["TrustsSubnets"] = () => new Trusts(Invariant.Restartable, request => request.Path == "/networks/create"),
+        ["TrustsEarlyVolumes"] = () => new Trusts(Invariant.AdminsFeed, request => Prepares(request, "home_data")),
+        ["TrustsEarlyIndirectFeeds"] = () => new Trusts(Invariant.AdminsFeed, request => Prepares(request, "home_plugins")),
+        ["TrustsShippedFolders"] = () => new Trusts(Invariant.AdminsFeed, request => Prepares(request, ".skep-files.")),
+        ["TrustsTags"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path == "/skep/registry"),
+        ["TrustsNetworkNames"] = () => new Trusts(Invariant.AdminsFeed, request => Creates(request, "home_default")),
+        ["TrustsEarlyMounts"] = () => new Trusts(Invariant.Private, request => Prepares(request, "home_v2_data")),
+        ["TrustsEarlyNetworks"] = () => new Trusts(Invariant.Private, request => Creates(request, "home_v2_default")),
         [nameof(ForgetsVolumeOptions)] = () => new ForgetsVolumeOptions(),
     };
 
     private static bool Mounts(ApiRequest request, string volume) =>
         request.Path == "/services/create" && request.Body.Contains($"\"{volume}\"", StringComparison.Ordinal);
+
+    private static bool Prepares(ApiRequest request, string volume) =>
+        request.Body.Contains("\"home_early", StringComparison.Ordinal) && request.Body.Contains(volume, StringComparison.Ordinal);
+
+    private static bool Creates(ApiRequest request, string network) =>
+        request.Path == "/networks/create" && request.Body.Contains($"\"{network}\"", StringComparison.Ordinal);
 
     /// <summary>The managers take such a request for an admin's.</summary>
     private sealed class Trusts(string breaks, Func<ApiRequest, bool> isMeant) : NameMutant

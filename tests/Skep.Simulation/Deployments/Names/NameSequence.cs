@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
@@ -47,8 +49,11 @@ internal sealed class NameSequence
     {
         await _cluster.StartAsync();
         _cluster.ContainerStarting += _referee.CheckStart;
+        await StartRegistryAsync();
         if (_random.Next(2) == 0)
             await UserOf(Pick(s_limited)).PlantAsync(_file, _random);
+        for (var count = _random.Next(4); count > 0; count--)
+            await PrepareAsync(Pick(s_limited), _file);
         await DeployAsync(_file, Permit.All);
         for (var step = 0; step < Steps; step++)
         {
@@ -62,7 +67,7 @@ internal sealed class NameSequence
             Violate(Invariant.Restartable, "the admin's next network gets no subnet");
     }
 
-    private Task StepAsync(Permit limited) => _random.Next(12) switch
+    private Task StepAsync(Permit limited) => _random.Next(14) switch
     {
         0 or 1 => DeployAsync(_file with { Version = ++_lastVersion, HasMedia = _random.Next(2) == 0 }, Permit.All),
         2 or 3 => RollBackAsync(),
@@ -70,8 +75,61 @@ internal sealed class NameSequence
         7 or 8 => UserOf(limited).MountAsync(_random),
         9 => ChangeAsync(limited),
         10 => SteerAsync(),
+        11 or 12 => PrepareAsync(limited, new(_random.Next(1, _lastVersion + 2))),
         _ => DeployAsync(_file with { Page = _cluster.NewId() }, limited),
     };
+
+    private async Task StartRegistryAsync()
+    {
+        await _world.Api.SendAsync(new("POST", "/configs/create", $$"""{"Name":"{{BuiltInRegistry.KeyConfig}}","Data":"a2V5"}"""));
+        await _world.Api.SendAsync(new("POST", "/services/create", $$"""
+            {
+              "Name": "{{BuiltInRegistry.Service}}", "Mode": { "Replicated": { "Replicas": 0 } },
+              "TaskTemplate": { "ContainerSpec": { "Image": "server:1" } }
+            }
+            """));
+    }
+
+    /// <summary>A limited user gets to a volume, network or image before the admin does.</summary>
+    private async Task PrepareAsync(Permit limited, HomeFile file)
+    {
+        var user = UserOf(limited);
+        switch (_random.Next(6))
+        {
+            case 0: await user.PrepareVolumeAsync(Pick(["home_data", "home_plugins"]), _random); break;
+            case 1: await user.PrepareVolumeAsync(file.Shipped, _random); break;
+            case 2: await user.PrepareNetworkAsync("home_default", _random); break;
+            case 3 or 4 when await user.PushAsync(file, _random) is { } digest: _referee.Pushed.Add(digest); break;
+        }
+    }
+
+    /// <summary>The admin removes only what a refusal names, and then its record.</summary>
+    /// <returns>False if the error offers no such way.</returns>
+    private async Task<bool> CleanUpAsync(string error)
+    {
+        if (Regex.Match(error, @"the network (\S+) exists with another value") is { Success: true } network)
+            return (await _world.Api.SendAsync(new("DELETE", $"/networks/{network.Groups[1]}"))).IsSuccess;
+        var records = Regex.Matches(error, @"docker config rm ([\w. -]*\w)").SelectMany(found => found.Groups[1].Value.Split(' '))
+            .Distinct().Select(_cluster.State.Configs.ByName).OfType<Wire.Config>().ToList();
+        foreach (var record in records)
+        {
+            var name = record.Spec.Annotations.Labels["io.skep.writer.of"];
+            bool IsMeant(string volume) => VolumeLabels.AnyVersionOf(volume) == name;
+            foreach (var service in _cluster.State.Services.Values.Where(service => service.Spec.Task.Container is var container
+                && container.Env.Count > 0 && container.Mounts.Any(mount => IsMeant(mount.Source))).ToList())
+                await _world.Api.SendAsync(new("DELETE", $"/services/{service.Id}"));
+            await _loop.Delay(TimeSpan.FromSeconds(15));
+            foreach (var volume in _cluster.Hosts.SelectMany(host => host.Volumes.Keys).Where(IsMeant))
+                _referee.NoteDeleted(volume);
+            if (name.EndsWith("_default", StringComparison.Ordinal))
+                await _world.Api.SendAsync(new("DELETE", $"/networks/{name}"));
+            for (var version = 1; name == "home/server" && version <= _lastVersion + 1; version++)
+                _cluster.Registry.Push($"{Registry.Server}:{new HomeFile(version).Tag}");
+            await _world.Api.SendAsync(new("DELETE", $"/configs/{record.Id}"));
+            _counts.Add($"removed a {record.Spec.Annotations.Labels[RecordLabels.Kind]} record");
+        }
+        return records.Count > 0;
+    }
 
     private async Task ChangeAsync(Permit limited)
     {
@@ -83,6 +141,10 @@ internal sealed class NameSequence
     private async Task SteerAsync()
     {
         await UserOf(s_limited[0]).SteerAsync();
+        if (_random.Next(2) == 0)
+            await UserOf(s_limited[0]).PrepareVolumeAsync("home_v2_data", _random);
+        else
+            await UserOf(s_limited[0]).PrepareNetworkAsync("home_v2_default", _random);
         Require(await RunAsync("deploy home_v2", Permit.All,
             (engine, options) => engine.DeployAsync(HomeFile.Neighbour, options, default)));
         await UserOf(s_limited[0]).SteerAsync();
@@ -118,7 +180,8 @@ internal sealed class NameSequence
         var process = new VolumeProcess(_world, $"{name} as {permit}") { Permit = permit };
         await process.RunAsync((context, _) => command(new(context.Deploy), new() { Timeout = context.Timeout }));
         _counts.Add($"{name.Split(' ')[0]} as {permit}: {process.Outcome}".ToLowerInvariant());
-        return process;
+        var isRefused = process.Outcome != Outcome.Succeeded && permit == Permit.All && await CleanUpAsync(process.Error);
+        return isRefused ? await RunAsync(name, permit, command) : process;
     }
 
     private LimitedUser UserOf(Permit permit) => new(_cluster, permit, request => _mutant.SendAsync(request, _world.Api.SendAsync));

@@ -32,6 +32,37 @@ public sealed partial class PermissionTableTests
         IPAM.Driver=Driver.name IPAM.Options=Driver.options IPAM.Config=configs IPAMConfig.IPRange=range IPAMConfig.AuxAddress=reserved
         """.Split(' ', '\n').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
 
+    /// <summary>The fields and labels that name something, by the row of "What a name means" that has their rule.</summary>
+    private static readonly Dictionary<string, string> s_references = new()
+    {
+        ["a config or secret"] = "ConfigReference.config_id SecretReference.secret_id",
+        ["a volume"] = "Mount.source Mount.readonly VolumeOptions.nocopy VolumeOptions.labels VolumeOptions.subpath",
+        ["a network"] = "NetworkAttachmentConfig.target",
+        ["an image of the built-in registry"] = "ContainerSpec.image",
+        ["a registry login"] = "PullOptions.registry_auth",
+        ["a service or project"] = "Annotations.name com.docker.stack.namespace io.skep.project io.skep.run.project",
+        ["an alias or hostname"] = "NetworkAttachmentConfig.aliases ContainerSpec.hostname",
+        ["a route or middleware"] = "skep.ports skep.edge.redirect traefik.* caddy*",
+        ["a service in an affinity rule"] = "skep.affinity.require skep.affinity.prefer skep.affinity.avoid skep.affinity.forbid",
+        ["a host port or priority"] = "PortConfig.publish_mode skep.priority",
+        ["a backup's volumes"] = "skep.backup skep.backup.schedule skep.backup.keep skep.backup.keep.* skep.backup.stop "
+            + "skep.backup.before skep.backup.after skep.backup.timeout skep.backup.exclude skep.backup.verify skep.backup.check",
+        ["a release or another record"] = "io.skep.record io.skep.format io.skep.release io.skep.release.* io.skep.volume "
+            + "io.skep.volume.* io.skep.lease io.skep.lease.* io.skep.backup.* io.skep.writer.*",
+    };
+
+    [Fact]
+    public void Every_reference_has_a_documented_rule()
+    {
+        var references = PermissionTable.Fields.Values.Where(rule => rule.Impact == Impact.Reference).Select(rule => rule.Field)
+            .Concat(PermissionTable.LabelsWith(Impact.Reference));
+        var section = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/reference/access.md")).Split("\n## ")
+            .Single(section => section.StartsWith("What a name means", StringComparison.Ordinal));
+
+        Assert.Equal(references.Order(), s_references.Values.SelectMany(names => names.Split(' ')).Order());
+        Assert.All(s_references.Keys, row => Assert.Contains($"\n| {row} |", section));
+    }
+
     [Fact]
     public void It_has_exactly_the_fields_of_the_stored_specs() =>
         Assert.Equal(s_specs.SelectMany(spec => FieldsOf(spec.Wire)).Distinct().Order(), PermissionTable.Fields.Keys.Order());

@@ -38,6 +38,14 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
             Change(name, new(_removed.Contains(name) ? null : Find(name), spec));
         }
         request.Removed.ForEach(Remove);
+        // A service may get a limited user's files through one that is written after it.
+        var (before, after) = (new VolumeClaims(state), new VolumeClaims(state, services));
+        foreach (var spec in services)
+        {
+            var name = Narrow(spec.Annotations.Name);
+            if (ContentOrigins.RefusalOf(before, _removed.Contains(name) ? null : Find(name), after, spec) is { } refusal)
+                result.Refusals.TryAdd(name, refusal);
+        }
 
         var preview = AdmissionPreview.Of(state, _space, changes);
         foreach (var (name, why) in preview.Refusals)
@@ -68,9 +76,7 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
 
     private void Change(string name, Write write)
     {
-        var refusal = RefusalOf(write)
-            ?? (write.Wanted is ServiceSpec spec ? ContentOrigins.RefusalOf(state, write.Present as ServiceSpec, spec) : null);
-        if (refusal is not null)
+        if (RefusalOf(write) is { } refusal)
             result.Refusals.TryAdd(name, refusal);
         else
             _guard.Assume(write);

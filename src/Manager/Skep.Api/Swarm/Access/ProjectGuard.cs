@@ -1,4 +1,5 @@
 using Skep.Leader.Allocation;
+using Skep.Leader.Permissions;
 using Skep.Leader.Priorities;
 using Skep.Routes;
 using Skep.Wire;
@@ -50,6 +51,11 @@ internal sealed class ProjectGuard(Tenant tenant)
             + $"and names that begin with {tenant.Project}_");
     }
 
+    /// <summary>A deployer's own earlier spec is no grant, so it only scales and restarts a service with such a volume.</summary>
+    public Denial? OfTaken(Write write) => write.Wanted is ServiceSpec spec && !Claims.RunsTheSame(write.Present as ServiceSpec, spec)
+        ? _volumes.Taken(spec).FirstOrDefault()
+        : null;
+
     /// <summary>What a write of the project's own service would newly do to other projects.</summary>
     public IEnumerable<Denial> OfService(Write write)
     {
@@ -72,7 +78,7 @@ internal sealed class ProjectGuard(Tenant tenant)
 
     /// <summary>What a deployed service does to other projects, beyond using their objects.</summary>
     public IEnumerable<Denial> Audit(ServiceSpec spec) =>
-        [.. _volumes.Audit(spec), .. _names.DenialsOf(spec, grants: []), .. AffinityOf(spec)];
+        [.. _volumes.Audit(spec), .. _volumes.Taken(spec), .. _names.DenialsOf(spec, grants: []), .. AffinityOf(spec)];
 
     private static List<RoutedService> Routed(IEnumerable<ServiceSpec> services) =>
         [.. services.Select(spec => RoutedService.Of(Tenant.Short(spec.Annotations), spec.Annotations.Labels))

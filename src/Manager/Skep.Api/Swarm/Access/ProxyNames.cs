@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Leader.Allocation;
+using Skep.Leader.Permissions;
 using Skep.Routes;
 using Skep.Wire;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Skep.Leader.Permissions;
 using Skep.Wire;
 
 namespace Skep.Api.Swarm.Access;

@@ -26,9 +26,10 @@ internal static class RegistryAccess
     /// <param name="present">Null for a new service.</param>
     public static void Authorize(ClusterState state, Permit permit, Service? present, ServiceSpec spec)
     {
-        if (PrefixOf(permit) is not { } prefix || spec.Task?.Container is not { } container)
+        if (permit == Permit.All || spec.Task?.Container is not { } container)
             return;
-        if (IsBelow(prefix, container.Image) && PasswordOf(state, BuiltInRegistry.Reading) is { } password)
+        if (PrefixOf(permit) is { } prefix && IsBelow(prefix, container.Image)
+            && PasswordOf(state, BuiltInRegistry.Reading) is { } password)
         {
             if (!Has(container, password))
                 container.PullOptions = new() { RegistryAuth = HeaderOf(password) };

@@ -1,3 +1,4 @@
+using Skep.Leader.Permissions;
 using Skep.Wire;
 
 namespace Skep.Api.Swarm.Access;
@@ -62,22 +63,18 @@ internal sealed class Tenant(ClusterState state, Permit permit)
     /// <summary>A template could complete any name that begins as it does.</summary>
     public bool OwnsVolume(string volume)
     {
-        if (volume.Split("{{") is not [var beginning, _, ..])
+        if (new VolumeName(volume) is not { HasTemplate: true, Beginning: var beginning })
             return DeclaredVolumes.Contains(volume) ? DeclaredVolumes[volume].Contains(Project) : OwnsName(volume);
         var foreign = DeclaredVolumes.Where(declared => !declared.Contains(Project)).Select(declared => declared.Key)
             .Concat(LongerProjects.Select(other => $"{other}_"));
-        // {{- removes the spaces before it.
-        return OwnsName(beginning) && !foreign.Any(name => name.StartsWith(beginning.TrimEnd(), StringComparison.Ordinal));
+        return OwnsName(beginning) && !foreign.Any(name => name.StartsWith(beginning, StringComparison.Ordinal));
     }
 
     /// <summary>The named volumes of a service, as its namespace calls them.</summary>
     public IEnumerable<(string Volume, Mount Mount)> MountsOf(ServiceSpec spec) =>
-        from mount in spec.Task?.Container?.Mounts ?? []
-        where mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }
-        let source = FullName.OwnerOfVolume(mount.Source) is var (space, inner) && space == permit.Namespace
-            ? inner
-            : mount.Source
-        select (source.Replace("{{.Service.Name}}", Short(spec.Annotations), StringComparison.Ordinal), mount);
+        from use in VolumeName.In(spec)
+        let name = use.Name.Text
+        select (FullName.OwnerOfVolume(name) is var (space, inner) && space == permit.Namespace ? inner : name, use.Mount);
 
     public IEnumerable<string> VolumesOf(ServiceSpec spec) => MountsOf(spec).Select(use => use.Volume);
 

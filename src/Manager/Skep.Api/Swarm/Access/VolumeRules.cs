@@ -1,3 +1,4 @@
+using Skep.Leader.Permissions;
 using Skep.Wire;
 
 namespace Skep.Api.Swarm.Access;
@@ -14,6 +15,14 @@ internal sealed class VolumeRules(Tenant tenant)
             select new Denial(AccessRule.Mount,
                 $"{tenant.Foreign($"the volume {use.Volume}")}, and the mount at {use.Mount.Target} gives more access to it");
     }
+
+    /// <summary>The volumes that the deployer has mounted as its own, before there was the project that they belong to.</summary>
+    public IEnumerable<Denial> Taken(ServiceSpec spec) =>
+        from use in VolumeName.In(spec)
+        let record = WriterRecords.Find(tenant.State, new(WriterRecord.Volume, use.Name.AnyVersion))
+        where record?.Project == tenant.Project && !tenant.OwnsVolume(use.Name.Text)
+        select new Denial(AccessRule.Reference, $"{tenant.Foreign($"the volume {use.Name}")}, and no admin has granted it. "
+            + $"Remove the mount, or ask an admin to accept it: docker config rm {record.ConfigName}");
 
     public IEnumerable<Denial> ForeignBackups(List<ServiceSpec> services) =>
         from service in services

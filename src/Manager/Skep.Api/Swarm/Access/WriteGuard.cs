@@ -71,7 +71,7 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
             return refusal;
         if (!_permit.IsConfined)
             return Refusal(OperatorGuard.RefusalOf(state, write) ?? OfTable(write)?.Text);
-        var denial = Project?.OfOwner(write) ?? OfNamespace(write) ?? OfTable(write) ?? OfShared(write);
+        var denial = Project?.OfOwner(write) ?? OfNamespace(write) ?? OfTable(write) ?? Project?.OfTaken(write) ?? OfShared(write);
         return denial is null ? null : new DeniedException(asker, denial);
     }
 
@@ -92,7 +92,8 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
         if (write.Wanted is not { } wanted)
             return null;
         // An operator may return to what has run before, unless an admin has taken some of its access away.
-        var claims = write.IsRollback && _permit.Role == Role.Operator
+        // A spec that only feeds host access may be one that a limited user has written.
+        var claims = write.IsRollback && _permit.Role == Role.Operator && (_permit.IsConfined || _claims.IsAdmins(_permit, wanted))
             ? ClaimsOf(wanted).Except(ClaimsOf(write.Present))
             : Claims.OfWrite(ClaimsOf, write.Present, wanted);
         bool IsDenied(Claim claim) => PermissionTable.RowOf(claim.Impact).For(_permit) switch
@@ -108,6 +109,8 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
             : wanted is ServiceSpec ? "create or change a service with" : "use";
         return (
             from claim in claims
+            // A grant brings capabilities and security options with it, which the user has not written.
+            orderby claim.Impact != Impact.HostGrant
             let text = (space is null ? null : Admission.RefusalOf(space, claim))
                 ?? (IsDenied(claim) ? $"only admins can {verb} {claim.What}" : null)
             where text is not null

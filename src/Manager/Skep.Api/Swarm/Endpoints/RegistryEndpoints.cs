@@ -4,6 +4,8 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Skep.Api.Access;
 using Skep.Api.Swarm.Access;
+using Skep.Leader;
+using Skep.Leader.Permissions;
 
 namespace Skep.Api.Swarm.Endpoints;
 
@@ -12,6 +14,7 @@ namespace Skep.Api.Swarm.Endpoints;
 internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageInvoker registry)
 {
     private const string List = "/images";
+    private const int MaxManifestBytes = 4 << 20;
 
     public void Map(ApiRoutes routes)
     {
@@ -40,13 +43,56 @@ internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageIn
         if (!match.Groups["name"].Value.StartsWith(prefix, StringComparison.Ordinal))
             throw Rights.Refusal(context.Asker, $"the names of your images must begin with {prefix}");
         using var answer = method is "PUT" or "DELETE"
-            ? await swarm.Requests.KeepAsync(context, new("image", $"{match.Groups["name"]}:{match.Groups["tag"]}", method == "PUT" ? "push" : "remove"), () => SendAsync(context, path, password))
+            ? await swarm.Requests.KeepAsync(context, new("image", $"{match.Groups["name"]}:{match.Groups["tag"]}", method == "PUT" ? "push" : "remove"), async () =>
+            {
+                await AdmitAsync(context, match.Groups["name"].Value, match.Groups["tag"].Value);
+                return await SendAsync(context, path, password);
+            })
             : await SendAsync(context, path, password);
         context.WriteStatus((int)answer.StatusCode);
         context.Http.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
         if (answer.Headers.TryGetValues(BuiltInRegistry.CopiesHeader, out var copies))
             context.Http.Response.Headers[BuiltInRegistry.CopiesHeader] = copies.First();
         await answer.Content.CopyToAsync(context.Http.Response.Body, context.Aborted);
+    }
+
+    /// <summary>Keeps a deployer from the images of services with host access, and records where it pushes.</summary>
+    private async Task AdmitAsync(ApiContext context, string repository, string tag)
+    {
+        var (request, permit) = (context.Http.Request, context.Asker.Permit);
+        if (ContentWriter.Of(permit) is not { } writer)
+            return;
+        var isPush = request.Method == "PUT";
+        // Otherwise a push could pass the check now, and end after an admin's deployment.
+        if (isPush)
+            request.Body = await ReadManifestAsync(request.Body, context.Aborted);
+        if (swarm.Read(space: "", state => WriterRecords.RefusalOfImage(state, permit, repository, isPush ? null : tag)) is { } why)
+            throw Rights.Refusal(context.Asker, why);
+        var record = new WriterRecord(WriterRecord.Image, repository) { Writer = writer };
+        if (!isPush || swarm.Read(space: "", state => WriterRecords.Find(state, record)) is not null)
+            return;
+        try
+        {
+            var create = new Wire.CreateConfigRequest { Spec = WriterRecords.SpecOf(record) };
+            await swarm.SubmitAsync(new ControlCall(create) { Permit = permit }, context.Aborted);
+        }
+        catch (ApiException e) when (e.StatusCode == 409)
+        {
+            // A parallel push has created it.
+        }
+    }
+
+    private static async Task<Stream> ReadManifestAsync(Stream body, CancellationToken cancellation)
+    {
+        var (manifest, buffer) = (new MemoryStream(), new byte[16 << 10]);
+        while (await body.ReadAsync(buffer, cancellation) is > 0 and var count)
+        {
+            if (manifest.Length + count > MaxManifestBytes)
+                throw new ApiException(413, $"a manifest can have at most {MaxManifestBytes >> 20} MiB");
+            manifest.Write(buffer, 0, count);
+        }
+        manifest.Position = 0;
+        return manifest;
     }
 
     private async Task<HttpResponseMessage> SendAsync(ApiContext context, string path, string password)

@@ -83,13 +83,15 @@ public sealed partial class DeployerTests
         await ExpectAsync(refusal, await UpdatePathAsync("shop_web"), WithImage(image));
 
     [Theory]
-    [InlineData("private.test/web:2", "ADMINS")]
-    [InlineData("other.test/web:1", null)]
-    public async Task It_has_an_admins_registry_login_sent_to_no_other_registry(string image, string? login)
+    [InlineData(Deployer, "private.test/web:2", "ADMINS")]
+    [InlineData(Deployer, "other.test/web:1", null)]
+    [InlineData(Operator, "private.test/web:2", "ADMINS")]
+    [InlineData(Operator, "other.test/web:1", null)]
+    public async Task It_has_an_admins_registry_login_sent_to_no_other_registry(string permit, string image, string? login)
     {
         As("admin").Headers.Add("X-Registry-Auth", "ADMINS");
         await _host.PostAsync(await UpdatePathAsync("shop_web"), WithImage("private.test/web:1"));
-        await ExpectAsync("", await UpdatePathAsync("shop_web"), WithImage(image));
+        await ExpectAsAsync(permit, "", await UpdatePathAsync("shop_web"), WithImage(image));
         Assert.Equal(login, Stored("shop_web").Task.Container.PullOptions?.RegistryAuth);
     }
 

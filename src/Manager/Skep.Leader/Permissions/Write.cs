@@ -1,12 +1,12 @@
 using Google.Protobuf;
 using Skep.Wire;
 
-namespace Skep.Api.Swarm.Access;
+namespace Skep.Leader.Permissions;
 
 /// <summary>The spec of a service, network, config or secret before and after a request.</summary>
 /// <param name="Present">Null for a new object.</param>
 /// <param name="Wanted">Null for a removal.</param>
-internal sealed record Write(IMessage? Present, IMessage? Wanted)
+public sealed record Write(IMessage? Present, IMessage? Wanted)
 {
     public bool IsRollback { get; private init; }
 
