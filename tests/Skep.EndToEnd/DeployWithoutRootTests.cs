@@ -92,6 +92,57 @@ public sealed class DeployWithoutRootTests
         await FailWithOldAliasAsync();
     }
 
+    [Fact]
+    public async Task A_service_with_host_access_gets_only_what_an_admin_has_written_or_accepted()
+    {
+        const string Plain = """
+            name: shop
+            services:
+              web: { build: ., init: true, volumes: ["data:/data"] }
+            volumes: { data: {} }
+            """;
+        Machines.SkipUnlessPossible();
+        _path = await TestPrograms.PathWithComposeAsync();
+        await using var machines = _machines = await Machines.Up(3, hasEngines: true);
+        await AdminAsync($"""
+            skep up --accept-new-hosts --managers 1 root@{machines.Address("m1")}
+            skep image up
+            skep access grant ci --project shop --pem ci
+            skep access grant ops --role operator --pem ops
+            skep access grant boss --pem boss
+            mkdir shop; cp /bin/busybox shop; ln -s busybox shop/sh
+            """);
+        await File.WriteAllTextAsync($"{machines.Home}/shop/compose.yaml", Plain);
+        await WriteVersionAsync("deployer");
+        (await AsAsync("ci", "skep deploy --yes && skep run web busybox touch /data/planted </dev/null")).OrFail();
+
+        await File.WriteAllTextAsync($"{machines.Home}/shop/compose.yaml",
+            Plain.Replace("init: true", "init: true, cap_add: [NET_ADMIN]"));
+        await WriteVersionAsync("admin");
+        var refusal = (await AsAsync("boss", "skep deploy --yes")).Err;
+        Assert.Contains("the volume shop_data was written by a deployer", refusal);
+        Assert.Contains("an image of shop/web was written by a deployer", refusal);
+        Assert.NotEqual(0, (await AsAsync("ops", "docker config rm shop_data.volume-writer")).ExitCode);
+
+        // Deleting the volume removes its record.
+        await AdminAsync("skep down -p shop --volumes --yes");
+        refusal = (await AsAsync("boss", "skep deploy --yes")).Err;
+        Assert.DoesNotContain("the volume shop_data was written", refusal);
+        var accept = System.Text.RegularExpressions.Regex.Match(refusal, @"docker config rm \S+\.image-writer").Value;
+        (await AsAsync("boss", $"{accept} && skep deploy --yes")).OrFail();
+
+        foreach (var user in (string[])["ci", "ops"])
+        {
+            var guest = await AsAsync(user, "docker service create -d --no-resolve-image --name shop_guest "
+                + "--label com.docker.stack.namespace=shop --mount src=shop_data,dst=/d guest");
+            Assert.Contains("whose files reach shop_web", guest.Err);
+        }
+        await WriteVersionAsync("deployer again");
+        Assert.Contains("only admins", (await AsAsync("ci", "skep deploy --yes")).Err);
+        Assert.Equal("admin", (await AdminAsync("skep exec -p shop web busybox cat /version")).Trim());
+        Assert.DoesNotContain("planted", await AdminAsync("skep exec -p shop web busybox ls /data"));
+    }
+
     /// <summary>Release 0.3.0 put aliases on the proxy's network, where a deployer cannot restore them.</summary>
     private async Task FailWithOldAliasAsync()
     {

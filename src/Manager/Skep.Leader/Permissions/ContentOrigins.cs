@@ -35,9 +35,10 @@ public static class ContentOrigins
             from user in before.UsersOf(new(one.Record!.Name))
             where user.Annotations.Name != service && Control.Names.Sees(wanted.Annotations, user.Annotations)
             select user.Annotations.Name).Distinct().Order(StringComparer.Ordinal).ToList();
+        var configs = added.Select(one => one.Record!.ConfigName).Distinct();
         return $"{service} {reasons}. As an admin, delete what you do not trust"
             + (users.Count > 0 ? $", and check the other services with these volumes ({string.Join(", ", users)})" : "")
-            + $". Then accept the rest: docker config rm {string.Join(' ', added.Select(one => one.Record!.ConfigName).Distinct())}";
+            + $". Then accept the rest: docker config rm {string.Join(' ', configs)}";
     }
 
     /// <summary>Why a service could not be deployed anew, each as the rest of a sentence about it.</summary>
@@ -65,7 +66,8 @@ public static class ContentOrigins
             from file in FilesOf(state, spec)
             let writer = ContentWriter.Of(file.Content.Annotations?.Labels)
             where writer is not null
-            select (writer, What: $"the {file.Kind} {file.Content.Annotations!.Name}", Key: file.Content.Id, Record: (WriterRecord?)null);
+            let what = $"the {file.Kind} {file.Content.Annotations!.Name}"
+            select (writer, What: what, Key: file.Content.Id, Record: (WriterRecord?)null);
         // Skep's helpers have host access, but only copy the volumes that they mount.
         var sources = VolumeLabels.IsSkeps(spec.Annotations.Labels) ? [] : claims.SourcesOf(spec);
         var records =

@@ -52,7 +52,8 @@ public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>?
     public IEnumerable<ServiceSpec> UsersOf(VolumeName volume) =>
         state.Services.MayMount(volume.Text).Select(service => service.Spec)
             .Where(spec => !_replaced.Contains(spec.Annotations.Name)).Concat(planned ?? [])
-            .Where(spec => !VolumeLabels.IsSkeps(spec.Annotations.Labels) && VolumeName.In(spec).Any(use => use.Name.Overlaps(volume)));
+            .Where(spec => !VolumeLabels.IsSkeps(spec.Annotations.Labels))
+            .Where(spec => VolumeName.In(spec).Any(use => use.Name.Overlaps(volume)));
 
     /// <summary>The service, those that write to its volumes, those that write to theirs, and so on.</summary>
     public List<ServiceSpec> SourcesOf(ServiceSpec spec)

@@ -107,7 +107,8 @@ public static class WriterRecords
     private static IEnumerable<WriterRecord> OfVolumes(ClusterState state, Permit writer, ServiceSpec spec) =>
         from use in VolumeName.In(spec)
         let isTaken = IsAmbiguous(writer, use.Name.Text) && !new VolumeClaims(state).UsersOf(use.Name).Any(user =>
-            user.Annotations.Label(DockerLabels.Stack) == writer.Project && VolumeName.In(user).Any(other => other.Name == use.Name))
+            user.Annotations.Label(DockerLabels.Stack) == writer.Project
+            && VolumeName.In(user).Any(other => other.Name == use.Name))
         select new WriterRecord(WriterRecord.Volume, use.Name.AnyVersion)
         {
             Writer = VolumeClaims.Writes(use.Mount) ? ContentWriter.Of(writer) : null,
@@ -116,7 +117,8 @@ public static class WriterRecords
 
     /// <summary>Whether a name of the project shop could be one of a project such as shop_eu. A template may add the _.</summary>
     private static bool IsAmbiguous(Permit writer, string name) => writer.Project.Length > 0
-        && name.StartsWith($"{writer.Project}_", StringComparison.Ordinal) && name.AsSpan(writer.Project.Length + 1).ContainsAny('_', '{');
+        && name.StartsWith($"{writer.Project}_", StringComparison.Ordinal)
+        && name.AsSpan(writer.Project.Length + 1).ContainsAny('_', '{');
 
     private static bool IsPlain(NetworkSpec network) => network is { Attachable: false, Ipv6Enabled: false, Ingress: false }
         && network.Ipam is null or { Configs.Count: 0 } && network.DriverConfig?.Options.Keys.Except(s_usualOptions).Any() != true;

@@ -35,7 +35,8 @@ public sealed record WriterRecord(string Kind, string Name)
     /// <returns>Null if this is another config.</returns>
     public static WriterRecord? Parse(string name, IReadOnlyDictionary<string, string>? labels) =>
         labels?.GetValueOrDefault(RecordLabels.Kind) is (Volume or Network or Image) and var kind
-        && labels.TryGetValue(NameLabel, out var subject) && new WriterRecord(kind, subject) is var record && record.ConfigName == name
+        && labels.TryGetValue(NameLabel, out var subject)
+        && new WriterRecord(kind, subject) is var record && record.ConfigName == name
             ? record with { Writer = labels.GetValueOrDefault(RoleLabel), Project = labels.GetValueOrDefault(ProjectLabel) }
             : null;
 

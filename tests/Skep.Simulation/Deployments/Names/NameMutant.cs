@@ -28,7 +28,8 @@ internal class NameMutant : VolumeMutant
     };
 
     private static bool Mounts(ApiRequest request, string volume) =>
-        request.Path == "/services/create" && request.Body.Contains($"\"{volume}\"", StringComparison.Ordinal);
+        request.Path == "/services/create" && request.Body.Contains($"\"{volume}\"", StringComparison.Ordinal)
+        && !Prepares(request, volume);
 
     private static bool Prepares(ApiRequest request, string volume) =>
         request.Body.Contains("\"home_early", StringComparison.Ordinal) && request.Body.Contains(volume, StringComparison.Ordinal);

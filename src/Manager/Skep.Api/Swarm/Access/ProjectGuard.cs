@@ -52,9 +52,10 @@ internal sealed class ProjectGuard(Tenant tenant)
     }
 
     /// <summary>A deployer's own earlier spec is no grant, so it only scales and restarts a service with such a volume.</summary>
-    public Denial? OfTaken(Write write) => write.Wanted is ServiceSpec spec && !Claims.RunsTheSame(write.Present as ServiceSpec, spec)
-        ? _volumes.Taken(spec).FirstOrDefault()
-        : null;
+    public Denial? OfTaken(Write write) =>
+        write.Wanted is ServiceSpec spec && !Claims.RunsTheSame(write.Present as ServiceSpec, spec)
+            ? _volumes.Taken(spec).FirstOrDefault()
+            : null;
 
     /// <summary>What a write of the project's own service would newly do to other projects.</summary>
     public IEnumerable<Denial> OfService(Write write)

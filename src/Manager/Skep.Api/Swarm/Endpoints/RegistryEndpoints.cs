@@ -40,12 +40,13 @@ internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageIn
         }
         if (Repository().Match(path) is not { Success: true } match)
             throw new ApiException(400, "the request path names no blob or manifest");
-        if (!match.Groups["name"].Value.StartsWith(prefix, StringComparison.Ordinal))
+        var (name, tag) = (match.Groups["name"].Value, match.Groups["tag"].Value);
+        if (!name.StartsWith(prefix, StringComparison.Ordinal))
             throw Rights.Refusal(context.Asker, $"the names of your images must begin with {prefix}");
         using var answer = method is "PUT" or "DELETE"
-            ? await swarm.Requests.KeepAsync(context, new("image", $"{match.Groups["name"]}:{match.Groups["tag"]}", method == "PUT" ? "push" : "remove"), async () =>
+            ? await swarm.Requests.KeepAsync(context, new("image", $"{name}:{tag}", method == "PUT" ? "push" : "remove"), async () =>
             {
-                await AdmitAsync(context, match.Groups["name"].Value, match.Groups["tag"].Value);
+                await AdmitAsync(context, name, tag);
                 return await SendAsync(context, path, password);
             })
             : await SendAsync(context, path, password);
