@@ -19,7 +19,7 @@ internal static class LeaderGuard
             return ControlApi.Handle(turn, request);
         write = Widened(write);
         var records = WriterRecords.After(state, writer, write);
-        if ((RefusalOf(state, writer, write) ?? RefusalOf(state, writer, records)) is { } refusal)
+        if ((RefusalOf(state, writer, write, request) ?? RefusalOf(state, writer, records)) is { } refusal)
             throw new ControlException(ControlError.PermissionDenied, refusal);
 
         var response = ControlApi.Handle(turn, ContentOrigins.Mark(state, writer, request));
@@ -29,7 +29,7 @@ internal static class LeaderGuard
         return response;
     }
 
-    private static string? RefusalOf(ClusterState state, Permit writer, Write write) => write switch
+    private static string? RefusalOf(ClusterState state, Permit writer, Write write, IMessage request) => write switch
     {
         { Wanted: ServiceSpec spec } when new VolumeClaims(state) is var claims =>
             OfVolumes(claims, writer, write, spec) ?? ContentOrigins.RefusalOf(claims, write.Present as ServiceSpec, claims, spec),
@@ -37,7 +37,7 @@ internal static class LeaderGuard
             && WriterRecord.Parse(write.Name, write.After!.Labels) is { Kind: WriterRecord.Image } image
             && WriterRecords.RefusalOfImage(state, writer, image.Name) is { } refusal => refusal,
         { Present: null } => SharedLimits.RefusalOf(state, writer, write.Wanted),
-        _ => null,
+        _ => SharedLimits.RefusalOf(state, writer, request),
     };
 
     /// <summary>The API has checked this too, but an admin may have deployed a reader of the volume since.</summary>
