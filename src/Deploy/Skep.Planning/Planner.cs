@@ -16,7 +16,7 @@ public static class Planner
             deployment = PartialRelease.LeaveOthers(deployment, cluster);
         // A release of 0.3.0 may have such aliases.
         if (options.Restores is not null)
-            deployment = ShortNames.OffProxyNetwork(deployment);
+            deployment = ReleaseProofs.MarkConfigs(ShortNames.OffProxyNetwork(deployment), options.Restores, cluster);
         var findings = new List<Finding>(deployment.Findings);
         var hasEdgeNetwork = cluster.Networks.Any(network => network.Name == EdgeNames.Network);
         // Edges that somebody has stopped leave their network, and stay stopped.

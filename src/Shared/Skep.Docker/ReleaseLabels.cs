@@ -32,6 +32,9 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     public int Previous => Count(".previous");
 
+    /// <inheritdoc cref="RecordLabels.ByDeployer"/>
+    public string Writer => labels.GetValueOrDefault(RecordLabels.ByDeployer, "");
+
     public string User => Text(".user");
 
     public DateTimeOffset Time => DateTimeOffset.TryParse(Text(".time"), CultureInfo.InvariantCulture, out var time) ? time : default;

@@ -47,6 +47,9 @@ public sealed record Release(string Project, int Number)
     /// <summary>The release that a rollback from this one restores; 0 if there is none.</summary>
     public int Previous { get; init; }
 
+    /// <summary>See <see cref="RecordLabels.ByDeployer"/>. Empty if all its content is an admin's.</summary>
+    public string Writer { get; init; } = "";
+
     public string User { get; init; } = "";
 
     public DateTimeOffset Time { get; init; }
@@ -90,6 +93,7 @@ public sealed record Release(string Project, int Number)
             Action = labels.Action,
             Restored = labels.Restored,
             Previous = labels.Previous,
+            Writer = labels.Writer,
             User = labels.User,
             Time = labels.Time,
             Commit = labels.Commit,
@@ -121,7 +125,7 @@ public sealed record Release(string Project, int Number)
             (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
             (".notes", string.Join(' ', Notes)), (".removed", string.Join(' ', Removed)),
             (".doubt", Doubt == RecoveryDoubt.None ? "" : $"{Doubt}"), (".left", string.Join(' ', Left)),
-            (".skipped-jobs", string.Join(' ', SkippedJobs)),
+            (".skipped-jobs", string.Join(' ', SkippedJobs)), (".by-deployer", Writer),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

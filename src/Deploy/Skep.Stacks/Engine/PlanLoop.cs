@@ -77,9 +77,18 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
                 planOptions = planOptions.WithEmpty(await finding);
             plan = await SearchAndPlanAsync(deployment, cluster, planOptions, cancellation);
         }
-        if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any()
-            || await context.Api.PreviewAsync(RoleChecks.RequestOf(plan), cancellation) is not { } admission)
+        if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any())
             return (plan, cluster);
+        var request = RoleChecks.RequestOf(plan);
+        request.Proven = ReleaseProofs.ServicesOf(plan, cluster.Releases);
+        if (await context.Api.PreviewAsync(request, cancellation) is not { } admission)
+        {
+            // The managers check each write again, but only with this user's permissions.
+            return restores is { Writer.Length: > 0 } && cluster.Permit.Role == Docker.Access.Role.Admin
+                ? throw new CommandException($"cannot roll back {project}: no admin has written release {restores.Number}, "
+                    + "and the managers cannot check it. Deploy its Compose file instead")
+                : (plan, cluster);
+        }
         cluster = cluster with { Admission = admission };
         return (Planner.Plan(deployment, cluster, planOptions), cluster);
     }

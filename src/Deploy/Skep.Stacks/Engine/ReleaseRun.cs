@@ -106,6 +106,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Restored = plan.Restores?.Number ?? 0,
             // Rolling back to the same specs would do nothing, and a second rollback goes further back.
             Previous = plan.Restores?.Previous ?? (isSame ? _releases.Current?.Previous : _releases.Current?.Number) ?? 0,
+            // An admin does not vouch for content that is copied from another release.
+            Writer = (plan.Restores ?? (plan.Release.IsPartial ? _releases.Current : null))?.Writer ?? "",
             User = context.User,
             Time = context.Clock.GetUtcNow(),
             Commit = plan.Restores?.Commit ?? options.Commit,

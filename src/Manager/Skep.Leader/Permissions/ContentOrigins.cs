@@ -46,18 +46,22 @@ public static class ContentOrigins
         UnprovenOf(claims, spec).Select(one => one.Reason);
 
     /// <summary>Sets the mark of the config or secret that a request writes, whatever mark it was sent with.</summary>
+    /// <remarks>Only content that would get no mark keeps the one that is sent: an admin's rollback may copy a limited user's.</remarks>
     internal static IMessage Mark(ClusterState state, Permit writer, IMessage request) => request switch
     {
-        CreateConfigRequest create => Marked(create, copy => copy.Spec?.Annotations, ContentWriter.Of(writer)),
+        CreateConfigRequest create => Marked(create, copy => copy.Spec?.Annotations, ContentWriter.Of(writer) ?? SentMark(create.Spec)),
         CreateSecretRequest create => Marked(create, copy => copy.Spec?.Annotations, ContentWriter.Of(writer)),
         UpdateConfigRequest { Spec: { } spec } update when state.Configs.TryGetValue(update.ConfigId, out var config) =>
             Marked(update, copy => copy.Spec.Annotations,
-                WriterAfter(writer, config, spec.Data, Equals(config.Spec.Templating, spec.Templating))),
+                WriterAfter(writer, config, spec.Data, Equals(config.Spec.Templating, spec.Templating)) ?? SentMark(spec)),
         UpdateSecretRequest { Spec: { } spec } update when state.Secrets.TryGetValue(update.SecretId, out var secret) =>
             Marked(update, copy => copy.Spec.Annotations,
                 WriterAfter(writer, secret, spec.Data, Equals(secret.Spec.Templating, spec.Templating))),
         _ => request,
     };
+
+    private static string? SentMark(ConfigSpec? spec) =>
+        spec is { Data.IsEmpty: false } ? spec.Annotations?.Labels.GetValueOrDefault(ContentWriter.Label) : null;
 
     private static List<Unproven> UnprovenOf(VolumeClaims claims, ServiceSpec spec)
     {

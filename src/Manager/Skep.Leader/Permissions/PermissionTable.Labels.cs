@@ -38,7 +38,7 @@ public static partial class PermissionTable
         (Impact.AllProjects, "skep.edge.", "failing.* failing-route.* traffic.*"),
 
         (Impact.None, "io.skep.", "data-release data-rollback"),
-        // The leader replaces whatever value is sent.
+        // The leader replaces whatever value a deployer or an operator sends.
         (Impact.None, "io.skep.", "written-by"),
         // A record's name says whose it is.
         (Impact.Reference, "io.skep.", "record format release release.* volume volume.* lease lease.* backup.* writer.*"),

@@ -15,6 +15,10 @@ public sealed class AdmissionRequest
     /// <summary>For a rollback: the name of the release's config.</summary>
     public string Release { get; set; } = "";
 
+    /// <summary>If a limited user has written that release: the services that an admin's release has in the same version.</summary>
+    [OmitEmpty]
+    public List<string> Proven { get; set; } = [];
+
     /// <summary>The networks to create.</summary>
     public List<NetworkCreateRequest> Networks { get; set; } = [];
 

@@ -1,6 +1,7 @@
 using Skep.Api.Swarm.Conversion;
 using Skep.Docker;
 using Skep.Docker.Access;
+using Skep.Planning.Releases;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Tenants;
 using Types = Skep.Docker.Types;
@@ -39,6 +40,31 @@ internal sealed class LimitedUser(SimulatedCluster cluster, Permit permit, Func<
             spec.Data = null;
             await SendAsync(RawRequests.Post($"/configs/{name}/update?version={config.Meta.Version.Index}", spec));
         }
+    }
+
+    /// <summary>Gives a release its own code or config, and may delete the admin's config so that a rollback creates it.</summary>
+    public async Task ForgeAsync(int number, Random random)
+    {
+        if (cluster.State.Configs.ByName(RecordLabels.ReleaseOf(HomeFile.Name, number)) is not { } config
+            || Release.Parse(config.ToApi().Spec)?.Content is not { } content)
+            return;
+        if (random.Next(2) == 0)
+        {
+            var key = random.GetItems(["app", "installer"], 1)[0];
+            content.Services.Single(service => service.Key == key).Spec.TaskTemplate.ContainerSpec!.Env = [$"{Marker}={permit}"];
+        }
+        else
+        {
+            var script = content.Configs.First(file => file.Name.StartsWith("home_start", StringComparison.Ordinal));
+            await SendAsync(new("DELETE", $"/configs/{script.Name}"));
+            content = content with
+            {
+                Configs = [.. content.Configs.Except([script]), script with { Content = System.Text.Encoding.UTF8.GetBytes(Marker) }],
+            };
+        }
+        var spec = config.ToApi().Spec;
+        spec.Data = ReleaseContent.Write(content);
+        await SendAsync(RawRequests.Post($"/configs/{config.Id}/update?version={config.Meta.Version.Index}", spec));
     }
 
     /// <summary>Starts a container on a volume, by its name or through a template.</summary>

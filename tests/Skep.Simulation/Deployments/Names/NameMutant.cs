@@ -9,7 +9,8 @@ internal class NameMutant : VolumeMutant
 {
     public static IReadOnlyDictionary<string, Func<Mutant>> Kinds { get; } = new Dictionary<string, Func<Mutant>>
     {
-        ["TrustsConfigNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "configs"),
+        ["TrustsConfigNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "configs" && !IsRelease(request)),
+        ["TrustsReleases"] = () => new Trusts(Invariant.AdminsFeed, IsRelease),
         ["TrustsSecretNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "secrets"),
         ["TrustsFeedingVolumes"] = () => new Trusts(Invariant.AdminsFeed, request => Mounts(request, "home_data")),
         ["TrustsIndirectFeeds"] = () => new Trusts(Invariant.AdminsFeed, request => Mounts(request, "home_plugins")),
@@ -26,6 +27,8 @@ internal class NameMutant : VolumeMutant
         ["TrustsEarlyNetworks"] = () => new Trusts(Invariant.Private, request => Creates(request, "home_v2_default")),
         [nameof(ForgetsVolumeOptions)] = () => new ForgetsVolumeOptions(),
     };
+
+    private static bool IsRelease(ApiRequest request) => request.Body.Contains("\"home.release-", StringComparison.Ordinal);
 
     private static bool Mounts(ApiRequest request, string volume) =>
         request.Path == "/services/create" && request.Body.Contains($"\"{volume}\"", StringComparison.Ordinal)

@@ -29,6 +29,7 @@ internal sealed class NameSequence
     private readonly Dictionary<int, HomeFile> _released = [];
     private HomeFile _file = new(1);
     private int _lastVersion = 1;
+    private bool _hasForgery;
 
     public NameSequence(int seed, NameMutant mutant, TextWriter? trace = null)
     {
@@ -67,16 +68,17 @@ internal sealed class NameSequence
             Violate(Invariant.Restartable, "the admin's next network gets no subnet");
     }
 
-    private Task StepAsync(Permit limited) => _random.Next(14) switch
+    private Task StepAsync(Permit limited) => _random.Next(16) switch
     {
         0 or 1 => DeployAsync(_file with { Version = ++_lastVersion, HasMedia = _random.Next(2) == 0 }, Permit.All),
-        2 or 3 => RollBackAsync(),
+        2 or 3 => RollBackAsync(Pick([.. _released.Keys])),
+        14 or 15 => ForgeAsync(limited),
         4 or 5 or 6 => UserOf(limited).PlantAsync(new(_random.Next(1, _lastVersion + 2)), _random),
         7 or 8 => UserOf(limited).MountAsync(_random),
         9 => ChangeAsync(limited),
         10 => SteerAsync(),
         11 or 12 => PrepareAsync(limited, new(_random.Next(1, _lastVersion + 2))),
-        _ => DeployAsync(_file with { Page = _cluster.NewId() }, limited),
+        _ => DeployAsLimitedAsync(limited),
     };
 
     private async Task StartRegistryAsync()
@@ -138,6 +140,24 @@ internal sealed class NameSequence
         await DeployAsync(_file, Permit.All);
     }
 
+    /// <summary>The admin may then change the service with host access, and return to the limited user's release.</summary>
+    private async Task DeployAsLimitedAsync(Permit limited)
+    {
+        await DeployAsync(_file with { Page = _cluster.NewId() }, limited);
+        var release = _released.Keys.Max();
+        for (var count = _random.Next(3); count > 0; count--)
+            await DeployAsync(_file with { Version = ++_lastVersion }, Permit.All);
+        await RollBackAsync(release);
+    }
+
+    private async Task ForgeAsync(Permit limited)
+    {
+        var release = Pick([.. _released.Keys]);
+        _hasForgery = true;
+        await UserOf(limited).ForgeAsync(release, _random);
+        await RollBackAsync(release);
+    }
+
     private async Task SteerAsync()
     {
         await UserOf(s_limited[0]).SteerAsync();
@@ -161,15 +181,17 @@ internal sealed class NameSequence
     }
 
     /// <summary>It may be refused before it changes anything, since a release stores no secret.</summary>
-    private async Task RollBackAsync()
+    private async Task RollBackAsync(int release)
     {
-        var (release, before) = (Pick([.. _released.Keys]), _cluster.FindService("home_app")!.SpecVersion.Index);
+        var before = _cluster.FindService("home_app")!.SpecVersion.Index;
         var rollback = await RunAsync($"rollback --to {release}", Permit.All,
             (engine, options) => engine.RollBackAsync(HomeFile.Name, release, options, default));
         if (rollback.Outcome == Outcome.Succeeded)
             (_file, _referee.HasShare) = (_released[release], _released[release].HasMedia);
+        else if (!_hasForgery && rollback.Error.Contains("No admin's release", StringComparison.Ordinal))
+            Require(rollback);
         else if (!rollback.Error.StartsWith("cannot ", StringComparison.Ordinal)
-            && !rollback.Error.Contains("has no release", StringComparison.Ordinal))
+            && !Regex.IsMatch(rollback.Error, "has no release|is no longer kept"))
             Require(rollback);
         else if (_cluster.FindService("home_app")!.SpecVersion.Index != before)
             Violate(Invariant.Finishes, $"a refused rollback has changed home_app: {rollback.Error}");

@@ -63,24 +63,10 @@ internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
             return specs;
         });
         var state = Snapshot();
-        if (context.Asker.Permit.Project.Length == 0 && WriterOf(state, request.Release, context.Namespace) is { } writer)
-        {
-            var theirs = new Types.AdmissionResult();
-            new DeploymentPreview(state, context.Asker with { By = "its writer", Permit = writer }, theirs)
-                .Run(request, services.ConvertAll(spec => spec.Clone()));
-            foreach (var (name, why) in theirs.Refusals.Concat(theirs.ObjectRefusals))
-                result.Warnings[name] = $"check this release before you approve it: {why}";
-        }
+        LimitedRelease.Check(state, context.Asker, context.Namespace, request, services, result);
         new DeploymentPreview(state, context.Asker, result).Run(request, services);
         await context.WriteAsync(result);
     }
-
-    /// <returns>Null unless a deployer or an operator has written the release.</returns>
-    private static Permit? WriterOf(ClusterState state, string release, string space) =>
-        state.Configs.ByName(Wire.FullName.Of(release, space))?.Spec.Annotations.Labels is { } labels
-        && labels.TryGetValue(RecordLabels.ByDeployer, out var mark)
-            ? mark == "true" ? Permit.OfDeployer(labels.GetValueOrDefault(RecordLabels.Project), space) : ContentWriter.PermitOf(mark)
-            : null;
 
     /// <summary>Gives networks, configs and secrets their IDs, and drops those that the deployment has yet to create.</summary>
     private static Types.ServiceSpec WithIds(Types.ServiceSpec spec, ClusterState state, KnownObjects known)

@@ -48,13 +48,24 @@ public sealed partial class DeployerTests
         Assert.Equal("operator", (string?)(await _host.GetAsync($"configs/{id}"))["Spec"]!["Labels"]![ContentWriter.Label]);
     }
 
-    [Fact]
-    public async Task A_rollback_to_an_operators_release_warns_an_admin_too()
+    [Theory]
+    [InlineData(Deployer)]
+    [InlineData("operator")]
+    public async Task Its_release_gets_host_access_only_for_what_an_admin_has_deployed(string permit)
     {
-        await ExpectAsAsync("operator", "", "configs/create", Record("shop.release-1", "release", """ "io.skep.project":"shop" """));
-        var preview = await As("admin").PostAsync(
-            "skep/admission", $$"""{"Release":"shop.release-1","Services":[{{Service("shop", "web", Privileged)}}]}""");
-        Assert.Contains("NET_ADMIN", (string?)preview!["Warnings"]!["shop_web"]);
+        await ExpectAsAsync(permit, "", "configs/create", Record("shop.release-1", "release", """ "io.skep.project":"shop" """));
+        async Task<string?> RefusalAsync(string proven = "") => (string?)(await As("admin").PostAsync("skep/admission", $$"""
+            {"Release":"shop.release-1","Proven":[{{proven}}],"Services":[{{Service("shop", "vpn", Privileged)}}]}
+            """))!["Refusals"]!["shop_vpn"];
+
+        Assert.Contains("No admin's release has this version", await RefusalAsync());
+        Assert.Null(await RefusalAsync(proven: "\"shop_vpn\""));
+
+        await CreateAsync("services", Service("shop", "vpn", Privileged));
+        Assert.Null(await RefusalAsync());
+        var version = (await As("admin").GetAsync("services/shop_vpn"))["Version"]!["Index"];
+        await As("admin").PostAsync($"services/shop_vpn/update?version={version}", Service("shop", "vpn"));
+        Assert.Null(await RefusalAsync());
     }
 
     [Theory]
