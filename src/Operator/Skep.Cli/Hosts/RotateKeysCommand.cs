@@ -6,7 +6,7 @@ using Skep.Operations.Clusters;
 
 namespace Skep.Cli.Hosts;
 
-/// <summary>skep cluster rotate-keys replaces the keys that are on the hosts. <see cref="ExpelCommand"/> replaces those of the swarm.</summary>
+/// <summary>skep cluster rotate-keys replaces the keys that <see cref="ExpelCommand"/> cannot reach without ssh.</summary>
 internal static class RotateKeysCommand
 {
     public static Command Create(Option<string?> host)

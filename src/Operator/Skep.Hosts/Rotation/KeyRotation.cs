@@ -49,7 +49,8 @@ public sealed class KeyRotation(
     /// <summary>Finishes a restart that an interrupted rotation has begun.</summary>
     public async Task StartEnginesAsync(CancellationToken cancellation)
     {
-        foreach (var (host, _) in _seen.Hosts.Where(host => host.Value is { Rotation: not null, EngineTls: not null, Engine.IsActive: false }))
+        var stopped = _seen.Hosts.Where(host => host.Value is { Rotation: not null, EngineTls: not null, Engine.IsActive: false });
+        foreach (var (host, _) in stopped)
         {
             report(host, "waiting for the restarted engine …");
             await NamingAsync(host, () => ssh.RunAsync(host, HostScript.StartEngine, cancellation: cancellation));
@@ -158,7 +159,8 @@ public sealed class KeyRotation(
             if (tester is not null)
             {
                 var addresses = managers.Where(manager => manager.Key != tester).Select(manager => $"{manager.Value.Network.Address}");
-                await NamingAsync(tester, () => ssh.RunAsync(tester, HostScript.ReachManagers, [$"{Mesh.Port}", .. addresses], null, cancellation));
+                await NamingAsync(tester, () =>
+                    ssh.RunAsync(tester, HostScript.ReachManagers, [$"{Mesh.Port}", .. addresses], null, cancellation));
             }
             report(host, "has its new WireGuard key");
         }
@@ -166,7 +168,8 @@ public sealed class KeyRotation(
 
     /// <summary>A cluster keeps its CA while TLS is off, and would use it again. So the file's setting does not count.</summary>
     private async Task<HostAccess?> ReadAccessAsync(bool isDryRun, CancellationToken cancellation) =>
-        _seen.Hosts.Values.Any(facts => (facts.SkepdTls ?? facts.EngineTls) is not null) || await new ClusterUsers(Api).ReadAsync(cancellation) is not null
+        _seen.Hosts.Values.Any(facts => (facts.SkepdTls ?? facts.EngineTls) is not null)
+        || await new ClusterUsers(Api).ReadAsync(cancellation) is not null
             ? await new AccessSetup(Api, ssh, isDryRun, _ => { })
                 .ReadAsync(spec.Tls == TlsPlaces.None ? spec with { Tls = TlsPlaces.Managers } : spec, _seen, cancellation)
             : null;

@@ -40,7 +40,8 @@ internal sealed class MeshKeySwitch(ISsh ssh, TimeProvider clock)
     {
         var failures = new ConcurrentDictionary<SshTarget, string>();
         await HostLoop.AskAsync(clock, hosts, peer => SshTarget.Parse(peer.Host),
-            (peer, stop) => ssh.SendAsync(SshTarget.Parse(peer.Host), script, [.. mesh.ArgumentsFor(peer.Address), .. more], mesh.Text, stop),
+            (peer, stop) =>
+                ssh.SendAsync(SshTarget.Parse(peer.Host), script, [.. mesh.ArgumentsFor(peer.Address), .. more], mesh.Text, stop),
             (host, reason) => failures[host] = reason, cancellation);
         HostLoop.ThrowIfAny(failures, "cannot update the WireGuard peers of");
     }

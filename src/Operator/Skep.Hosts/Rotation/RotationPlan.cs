@@ -58,7 +58,8 @@ public sealed record RotationPlan
             .Where(host => host.Mark?.NodeId == host.Id && (now - host.Mark.Began).Duration() < ResumeLimit)
             .ToDictionary(host => host.Host, host => host.Mark!);
         var began = present.Values.Min(mark => (DateTimeOffset?)mark.Began);
-        if (began is null && seen.Nodes.FirstOrDefault(node => node is { Role: HostRole.Manager, Reachability: not "reachable" }) is { } away)
+        var away = seen.Nodes.FirstOrDefault(node => node is { Role: HostRole.Manager, Reachability: not "reachable" });
+        if (began is null && away is not null)
             throw new CommandException($"the manager {away.Hostname} is unreachable. Repair it first. See: skep doctor");
 
         var authority = spec.Access is { } access ? RotationMark.FingerprintOf(access.Authority) : null;
@@ -113,9 +114,11 @@ public sealed record RotationPlan
            select new HostChange.SetPeers(host, mesh, network.Address),
     ];
 
-    private static IEnumerable<HostChange> CertificatesOf(HostAccess access, HostSpec host, HostFacts facts, NodeFacts node, bool isReplaced)
+    private static IEnumerable<HostChange> CertificatesOf(
+        HostAccess access, HostSpec host, HostFacts facts, NodeFacts node, bool isReplaced)
     {
-        if (facts.SkepdTls is not null && AccessPlan.FileOf(host, facts) is var file && (isReplaced || !access.HasUsers(facts.SkepdTls, file)))
+        var file = AccessPlan.FileOf(host, facts);
+        if (facts.SkepdTls is not null && (isReplaced || !access.HasUsers(facts.SkepdTls, file)))
             yield return new HostChange.CertifySkepd(host, file);
         if (facts.EngineTls is not null && (isReplaced || !access.HasUsers(facts.EngineTls, CaFile.Admins)))
             yield return new HostChange.ChangeEngineTls(host, node, IsServed: true);
@@ -133,8 +136,8 @@ public sealed record RotationPlan
         }
         if (byHost.Select(nodes => nodes.Key).Except(listed).ToList() is [_, ..] unlisted)
         {
-            throw new CommandException($"cluster.yaml lacks hosts of the cluster, which would keep the former keys: {Amounts.Shorten(unlisted)}. "
-                + "Use the current file. To remove those hosts, first run: skep apply");
+            throw new CommandException($"cluster.yaml lacks hosts of the cluster, which would keep the former keys: "
+                + $"{Amounts.Shorten(unlisted)}. Use the current file. To remove those hosts, first run: skep apply");
         }
         return spec.Hosts.ToDictionary(host => host.Target, host =>
             byHost[$"{host.Target}"].FirstOrDefault(node => node.Id == seen.Hosts[host.Target].Engine.NodeId)

@@ -17,7 +17,8 @@ public sealed record RotateKeysRequest(HostRequest Options, RotatedKeys Keys = R
 
 /// <param name="Keys">Those that were rotated, or in a dry run would be.</param>
 /// <param name="Users">Those who need a new credential.</param>
-public sealed record RotateKeysResult(RotatedKeys Keys, IReadOnlyList<PlannedChange> Changes, IReadOnlyList<ApiUser> Users, TimeSpan Elapsed);
+public sealed record RotateKeysResult(
+    RotatedKeys Keys, IReadOnlyList<PlannedChange> Changes, IReadOnlyList<ApiUser> Users, TimeSpan Elapsed);
 
 /// <summary>Replaces the CA of the Docker API and the WireGuard keys on all hosts of a cluster file.</summary>
 public static class RotateKeysOperation
@@ -53,8 +54,9 @@ public static class RotateKeysOperation
             return new(0, [], [], steps.Elapsed);
         }
         var costs = await rotation.CostsAsync(plan, renewal.Token);
-        List<PlannedChange> changes =
-            [.. edited == text ? [] : (PlannedChange[])[new($"{request.Expelled}", $"remove the host from {options.File}")], .. ChangesOf(spec, plan)];
+        var changes = ChangesOf(spec, plan).ToList();
+        if (edited != text)
+            changes.Insert(0, new($"{request.Expelled}", $"remove the host from {options.File}"));
         var users = UsersOf(plan, rotation.Users, context.Clock.GetUtcNow());
         ReportPlan(context, steps, plan, changes, costs, users);
         DataGuards.Report(guard, costs, options.IsDryRun, context.Output);

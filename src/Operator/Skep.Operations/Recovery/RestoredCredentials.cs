@@ -33,7 +33,10 @@ internal sealed record RestoredCredentials(IReadOnlyList<string> Tokens, UserLis
                 + $"{string.Join(", ", names)}. To revoke one: skep access revoke NAME");
         }
         if (Users.Users.Count > 0)
-            context.Errors.WriteLine($"note: the API's CA is that of the backup. If you rotated it later, do so again: {RotateKeysOperation.Command}");
+        {
+            context.Errors.WriteLine(
+                $"note: the API's CA is that of the backup. If you rotated it later, do so again: {RotateKeysOperation.Command}");
+        }
         context.Errors.WriteLine("note: the permanent join tokens are those of the backup. If you rotated one after it, "
             + "do so again: docker swarm join-token --rotate worker (or manager)");
     }

@@ -111,10 +111,11 @@ internal sealed class RotationSequence
         // A certificate's first line has its random serial number, and is the same in PEM and in a label.
         static string Start(string base64) => base64[..64];
         var authority = Start(Users.Spec.Data.ToStringUtf8().Split('\n')[1]);
+        var credentials = new UserList(Users.Spec.Annotations.Labels).Credentials.Values.Select(Start);
         return
         [
             .. keys.HasFlag(RotatedKeys.WireGuard) ? _servers.Select(server => server.Keys.MeshKey!) : [],
-            .. keys.HasFlag(RotatedKeys.ApiAuthority) ? new UserList(Users.Spec.Annotations.Labels).Credentials.Values.Select(Start).Append(authority) : [],
+            .. keys.HasFlag(RotatedKeys.ApiAuthority) ? credentials.Append(authority) : [],
         ];
     }
 
@@ -123,7 +124,7 @@ internal sealed class RotationSequence
     {
         var text = new StringBuilder();
         foreach (var keys in _servers.Select(server => server.Keys))
-            text.AppendJoin('\n', keys.SkepdFiles.Values).AppendJoin('\n', keys.EngineFiles.Values).AppendJoin('\n', keys.Peers).Append(keys.MeshKey);
+            text.AppendJoin('\n', keys.SkepdFiles.Concat(keys.EngineFiles)).AppendJoin('\n', keys.Peers).Append(keys.MeshKey);
         foreach (var config in _cluster.State.Configs.Values)
             text.Append(config.Spec.Data.ToStringUtf8()).AppendJoin('\n', config.Spec.Annotations.Labels.Values);
         return text.ToString();
@@ -163,7 +164,8 @@ internal sealed class RotationSequence
         var users = new ClusterUsers(api);
         var list = (await users.ReadAsync(default))!.List;
         var grant = new GrantRequest("ci") { Project = "shop", Days = _random.Next(1, 400) }.Resolve(list);
-        await users.GrantAsync(grant.Name, Credential.Issue(grant, context.Clock.GetUtcNow()), list.Credentials.GetValueOrDefault("ci"), default);
+        var credential = Credential.Issue(grant, context.Clock.GetUtcNow());
+        await users.GrantAsync(grant.Name, credential, list.Credentials.GetValueOrDefault("ci"), default);
     }
 
     private async Task SucceedAsync(string name, Func<OperationContext, Task> operation)

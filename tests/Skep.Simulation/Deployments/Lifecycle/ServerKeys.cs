@@ -109,7 +109,8 @@ internal sealed class ServerKeys(Server server)
     private void SetPeers(string text, string mark)
     {
         const string Comment = "# peer ";
-        Peers = [.. text.Split('\n').Where(line => line.StartsWith(Comment, StringComparison.Ordinal)).Select(line => MeshPeer.Parse(line[Comment.Length..])!)];
+        var lines = text.Split('\n').Where(line => line.StartsWith(Comment, StringComparison.Ordinal));
+        Peers = [.. lines.Select(line => MeshPeer.Parse(line[Comment.Length..])!)];
         (_mark, _expected) = (mark, null);
         if (Peers.Any(peer => peer.Key == _nextKey))
             (MeshKey, _nextKey) = (_nextKey, null);

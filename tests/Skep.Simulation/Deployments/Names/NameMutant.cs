@@ -9,7 +9,8 @@ internal class NameMutant : VolumeMutant
 {
     public static IReadOnlyDictionary<string, Func<Mutant>> Kinds { get; } = new Dictionary<string, Func<Mutant>>
     {
-        ["TrustsConfigNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "configs" && !IsRelease(request)),
+        ["TrustsConfigNames"] = () =>
+            new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "configs" && !IsRelease(request)),
         ["TrustsReleases"] = () => new Trusts(Invariant.AdminsFeed, IsRelease),
         ["TrustsSecretNames"] = () => new Trusts(Invariant.AdminsFeed, request => request.Path.Split('/')[1] == "secrets"),
         ["TrustsFeedingVolumes"] = () => new Trusts(Invariant.AdminsFeed, request => Mounts(request, "home_data")),

@@ -130,7 +130,8 @@ public sealed class RotationPlanTests
 
     private Observation Seen() => new(_hosts, _nodes, "cluster");
 
-    private RotationPlan Plan(RotatedKeys keys = RotatedKeys.All, DateTimeOffset? now = null) => RotationPlan.Of(_spec, Seen(), keys, now ?? s_now);
+    private RotationPlan Plan(RotatedKeys keys = RotatedKeys.All, DateTimeOffset? now = null) =>
+        RotationPlan.Of(_spec, Seen(), keys, now ?? s_now);
 
     private void AssertRefused(string reason) => Assert.Contains(reason, Assert.Throws<CommandException>(() => Plan()).Message);
 }

@@ -10,7 +10,8 @@ internal static class LimitedRelease
     /// <summary>Refuses what would get host access, and warns of all else that the writer could not have deployed.</summary>
     /// <param name="services">Those of the request, converted.</param>
     public static void Check(
-        ClusterState state, Asker asker, string space, Types.AdmissionRequest request, List<ServiceSpec> services, Types.AdmissionResult result)
+        ClusterState state, Asker asker, string space, Types.AdmissionRequest request, List<ServiceSpec> services,
+        Types.AdmissionResult result)
     {
         if (asker.Permit.Project.Length > 0 || WriterOf(state, request.Release, space) is not { } writer)
             return;
@@ -35,7 +36,8 @@ internal static class LimitedRelease
                     + "written this release. No admin's release has this version of the service. Deploy a Compose file that has it";
             }
         }
-        foreach (var (name, why) in theirs.Refusals.ExceptBy(proven.Concat(result.Refusals.Keys), one => one.Key).Concat(theirs.ObjectRefusals))
+        var others = theirs.Refusals.ExceptBy([.. proven, .. result.Refusals.Keys], refusal => refusal.Key);
+        foreach (var (name, why) in others.Concat(theirs.ObjectRefusals))
             result.Warnings[name] = $"check this release before you approve it: {why}";
     }
 

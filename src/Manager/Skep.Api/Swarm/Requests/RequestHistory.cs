@@ -95,7 +95,8 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
 
         Subject? UserChangeIn(Wire.UpdateConfigRequest update)
         {
-            if (store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId))?.Spec is not { Annotations.Name: UserList.ConfigName } present)
+            var present = store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId))?.Spec;
+            if (present is not { Annotations.Name: UserList.ConfigName })
                 return null;
             if (update.Spec is { Data.IsEmpty: false } wanted && wanted.Data != present.Data)
                 return new("swarm", "", "rotate the API's CA of");

@@ -15,7 +15,10 @@ public sealed partial class DeployerTests
         { "services", Service("shop", "new", Mounts(Writable, "bank_data"), On(("bank_default", ""))), "does not belong" },
         { "services", Labelled(Service("shop", "new", Mounts(ReadOnly, "bank_data")), "\"skep.backup\":\"daily\""), "bank_data" },
         { "configs", Record("bank_data.volume.lease", "lease"), "does not belong" },
-        { "configs", Record("shop.backup-1", "backup", """ "io.skep.project":"shop","io.skep.backup.volumes":"bank_data" """), "bank_data" },
+        {
+            "configs", Record("shop.backup-1", "backup", """ "io.skep.project":"shop","io.skep.backup.volumes":"bank_data" """),
+            "bank_data"
+        },
         { "services", Service("shop", "new").Replace("\"app\"", $"\"{BuiltInRegistry.Address}/bank/web:1\""), "does not belong" },
         { "services", Service("shop", "new").Replace("\"app\"", "\"sha256:4f2a\""), "may be the ID" },
         { "services", Service("shop", "new", task: On((Proxy, "bank_site"))), "could clash" },
