@@ -1,5 +1,4 @@
 using Skep.Client;
-using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Hosts;
 using Skep.Hosts.Rotation;
