@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Operations;
 using Skep.Operations.Clusters;
 
 namespace Skep.Cli;
@@ -66,10 +67,7 @@ internal static class ExpelCommand
             }
             var result = await expel.RunAsync(cancellation);
             Console.WriteLine(arguments.IsJson() ? ToJson(name, result).ToJsonString() : string.Join('\n', Advice(result.Secrets)));
-            if (asks && !arguments.IsJson() && options.RequestOf(arguments) is var request && HasHostKeys(request.File, result.ClusterId)
-                && Agreement.IsGiven("Plan the rotation of the API's CA and the WireGuard keys now?"))
-                await RotateKeysOperation.RunAsync(context, new(request) { Expelled = result.Host }, cancellation);
-            else
+            if (!asks || arguments.IsJson() || !await OfferRotationAsync(context, options.RequestOf(arguments), result, cancellation))
                 context.Report(RotationAdvice(result.Host));
         });
     }
@@ -97,8 +95,39 @@ internal static class ExpelCommand
             yield return $"  the contents of secrets: {Amounts.Shorten(names, MaxNames)}. See: docker secret ls";
         foreach (var own in byAdvice.Where(group => group.Key.Length > 0))
             yield return $"  {own.Key}";
-        yield return "  credentials in the environment and configs of services, and in backups stored on that host";
+        yield return "  credentials in the environment and configs of services, and in backups stored on a manager";
         yield return "The keys of encrypted overlay networks rotate automatically within 36 hours.";
+    }
+
+    /// <returns>Whether the keys were rotated. To decline is no error, because the node is expelled by now.</returns>
+    private static async Task<bool> OfferRotationAsync(
+        OperationContext context, HostRequest options, ExpelResult result, CancellationToken cancellation)
+    {
+        if (!HasHostKeys(options.File, result.ClusterId)
+            || !Agreement.IsGiven("Plan the rotation of the API's CA and the WireGuard keys now?"))
+            return false;
+        var isDeclined = false;
+        void Confirm()
+        {
+            isDeclined = !Agreement.IsGiven("Continue?");
+            if (isDeclined)
+                throw new CommandException("canceled");
+        }
+        try
+        {
+            await RotateKeysOperation.RunAsync(
+                context with { Confirm = Confirm }, new(options) { Expelled = result.Host, StartsOver = true }, cancellation);
+            return true;
+        }
+        catch (CommandException) when (isDeclined)
+        {
+            return false;
+        }
+        catch (CommandException)
+        {
+            context.Report(RotationAdvice(result.Host));
+            throw;
+        }
     }
 
     /// <summary>The file in this folder may be that of another cluster.</summary>

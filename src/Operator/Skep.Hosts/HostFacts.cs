@@ -60,6 +60,12 @@ public sealed record HostFacts
     /// <summary>The same for the engine's API.</summary>
     public string? EngineTls { get; init; }
 
+    /// <summary>The <see cref="RotationMark.FingerprintOf">fingerprint</see> of skepd's CA; null if it is unknown.</summary>
+    public string? SkepdAuthority { get; init; }
+
+    /// <summary>The same for the engine's API.</summary>
+    public string? EngineAuthority { get; init; }
+
     /// <summary>The tags of the system images that the host keeps on disk; null where it has no disk, as in a simulation.</summary>
     public IReadOnlyList<string>? SystemImages { get; init; }
 
@@ -127,6 +133,8 @@ public sealed record HostFacts
         Rotation = RotationMark.Parse(output["rotation"]),
         Wrapper = WrapperFacts.Parse(output),
         EngineTls = output["engine-tls"],
+        SkepdAuthority = output["manager-ca"],
+        EngineAuthority = output["engine-ca"],
         SystemImages = output["system-images"]?.Split(' ').Where(tag => tag != "none").ToList(),
         Addresses = output.Items("addresses"),
         Routes = output.Items("routes"),

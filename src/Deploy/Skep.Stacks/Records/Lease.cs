@@ -12,7 +12,7 @@ public class LeaseBusyException(string message) : CommandException(message);
 /// compare-and-swap. It has expired when a waiting command has seen the same version for <see cref="Duration"/>, so no
 /// two clocks need to agree. A released lease is never taken again, so anybody may delete it.
 /// </summary>
-/// <param name="kind">project, volume, data, node, stack or cluster.</param>
+/// <param name="kind">project, volume, data, node, stack or key.</param>
 internal sealed class Lease(DeployContext context, string kind, string subject) : IHeldLease
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);

@@ -36,7 +36,7 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
 
     /// <summary>Locks the keys on the hosts for a rotation. It waits only for a holder that has died.</summary>
     public Task LockClusterKeysAsync(CancellationToken cancellation) =>
-        AcquireAsync(new(context, "cluster", "keys"), TimeSpan.Zero, cancellation);
+        AcquireAsync(new(context, "key", "rotation"), TimeSpan.Zero, cancellation);
 
     public Task LockNodeAsync(string id, TimeSpan timeout, CancellationToken cancellation) =>
         AcquireAsync(new(context, "node", id), timeout, cancellation);

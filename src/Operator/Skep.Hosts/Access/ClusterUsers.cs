@@ -61,8 +61,12 @@ public sealed class ClusterUsers(DockerApi api)
         {
             foreach (var grant in new UserList(labels).Users.Select(Grant.Of))
                 labels[UserList.LabelOf(grant.Name)] = Credential.Issue(grant, now.AddDays(-grant.Days)).Listed;
+            labels[UserList.RotatingLabel] = "true";
         }, cancellation);
     }
+
+    public Task EndRotationAsync(CancellationToken cancellation) =>
+        ChangeAsync(labels => labels.Remove(UserList.RotatingLabel), cancellation);
 
     /// <summary>Stock managers cannot change a config's data. If the list is lost in between, it is read from the hosts again.</summary>
     private async Task ReplaceAsync(string name, string text, Action<Dictionary<string, string>> relabel, CancellationToken cancellation)

@@ -15,13 +15,16 @@ namespace Skep.Hosts.Rotation;
 public sealed class KeyRotation(
     ClusterSpec spec, RotatedKeys chosen, ISsh ssh, TimeProvider clock, NodeGuard guard, Action<SshTarget?, string> report) : IDisposable
 {
-    /// <summary>Twice the kinds of changes, because a colleague's grant or a reboot may make one necessary again.</summary>
-    private const int MaxRounds = 10;
+    /// <summary>Twice the kinds of changes, because a reboot may make one necessary again.</summary>
+    private const int MaxRounds = 14;
 
     private readonly DateTimeOffset _began = clock.GetUtcNow();
     private readonly MeshKeySwitch _mesh = new(ssh, clock);
     private ManagerLink? _managers;
     private Observation _seen = new(new Dictionary<SshTarget, HostFacts>(), [], null);
+
+    /// <summary>Whether the keys of an interrupted rotation are replaced too, because an expelled host may know them.</summary>
+    public bool StartsOver { get; init; }
 
     public DockerApi Api => _managers!.Api;
 
@@ -65,7 +68,7 @@ public sealed class KeyRotation(
         var (nodes, services) = (await Api.Nodes.ListAsync(cancellation), await Api.Services.ListAsync(cancellation));
         _seen = new(await InspectAsync(cancellation), NodeFacts.From(nodes, services), spec.ClusterId);
         spec = spec with { Access = await ReadAccessAsync(isDryRun: true, cancellation) };
-        return RotationPlan.Of(spec, _seen, chosen, _began);
+        return RotationPlan.Of(spec, _seen, chosen, _began, StartsOver);
     }
 
     /// <summary>What the plan's drains cost.</summary>
@@ -102,6 +105,8 @@ public sealed class KeyRotation(
             await ReplaceAuthorityAsync(cancellation);
         else if (plan.Certificates.Count > 0)
             await InstallCertificatesAsync(plan.Certificates, cancellation);
+        else if (plan.Keys.HasFlag(RotatedKeys.ApiAuthority) && spec.Access!.Users.IsRotating)
+            await new ClusterUsers(Api).EndRotationAsync(cancellation);
         else if (plan.MeshHosts.Count > 0)
             await SwitchMeshKeysAsync(plan.Mesh!, plan.MeshHosts, cancellation);
         else

@@ -49,13 +49,15 @@ public sealed record RotationPlan
 
     /// <param name="spec">With the cluster's <see cref="ClusterSpec.Access"/>. All its hosts have answered.</param>
     /// <param name="now">When the command began.</param>
+    /// <param name="startsOver">Whether only this command's own marks count. Their time has whole seconds.</param>
     /// <exception cref="CommandException">A host would keep a former key, or could be cut off.</exception>
-    public static RotationPlan Of(ClusterSpec spec, Observation seen, RotatedKeys chosen, DateTimeOffset now)
+    public static RotationPlan Of(ClusterSpec spec, Observation seen, RotatedKeys chosen, DateTimeOffset now, bool startsOver = false)
     {
+        var resumeLimit = startsOver ? TimeSpan.FromSeconds(1) : ResumeLimit;
         var nodes = NodesOf(spec, seen);
         var hosts = spec.Hosts.Select(host => host with { Role = nodes[host.Target].Role }).ToList();
         var present = nodes.Select(node => (Host: node.Key, Mark: seen.Hosts[node.Key].Rotation, node.Value.Id))
-            .Where(host => host.Mark?.NodeId == host.Id && (now - host.Mark.Began).Duration() < ResumeLimit)
+            .Where(host => host.Mark?.NodeId == host.Id && (now - host.Mark.Began).Duration() < resumeLimit)
             .ToDictionary(host => host.Host, host => host.Mark!);
         var began = present.Values.Min(mark => (DateTimeOffset?)mark.Began);
         var away = seen.Nodes.FirstOrDefault(node => node is { Role: HostRole.Manager, Reachability: not "reachable" });
@@ -76,7 +78,8 @@ public sealed record RotationPlan
         List<HostChange> certificates = !rotatesAuthority ? [] :
         [
             .. hosts.OrderBy(host => host.Role != HostRole.Manager).ThenBy(host => nodes[host.Target].IsLeader)
-                .SelectMany(host => CertificatesOf(spec.Access!, host, seen.Hosts[host.Target], nodes[host.Target], replacesAuthority)),
+                .SelectMany(host =>
+                    CertificatesOf(host, seen.Hosts[host.Target], nodes[host.Target], replacesAuthority ? null : authority)),
         ];
         var restarting = certificates.Select(change => change.Host.Target).ToHashSet();
         return new()
@@ -114,13 +117,12 @@ public sealed record RotationPlan
            select new HostChange.SetPeers(host, mesh, network.Address),
     ];
 
-    private static IEnumerable<HostChange> CertificatesOf(
-        HostAccess access, HostSpec host, HostFacts facts, NodeFacts node, bool isReplaced)
+    /// <param name="authority">The new CA's fingerprint; null while there is none.</param>
+    private static IEnumerable<HostChange> CertificatesOf(HostSpec host, HostFacts facts, NodeFacts node, string? authority)
     {
-        var file = AccessPlan.FileOf(host, facts);
-        if (facts.SkepdTls is not null && (isReplaced || !access.HasUsers(facts.SkepdTls, file)))
-            yield return new HostChange.CertifySkepd(host, file);
-        if (facts.EngineTls is not null && (isReplaced || !access.HasUsers(facts.EngineTls, CaFile.Admins)))
+        if (facts.SkepdTls is not null && (authority is null || facts.SkepdAuthority != authority))
+            yield return new HostChange.CertifySkepd(host, AccessPlan.FileOf(host, facts));
+        if (facts.EngineTls is not null && (authority is null || facts.EngineAuthority != authority))
             yield return new HostChange.ChangeEngineTls(host, node, IsServed: true);
     }
 

@@ -28,9 +28,11 @@ inspect_facts() {
         echo "settings=$(sha256sum /etc/skep/skepd.json 2>/dev/null | cut -d' ' -f1)"
         ! grep -qs /etc/skep/tls/people.pem /etc/skep/skepd.json || echo "manager-serves=true"
         echo "manager-tls=$(cat /etc/skep/tls/mark 2>/dev/null)"
+        print_authority manager-ca /etc/skep/tls
     fi
     { ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | grep . || echo none; } | words system-images
     echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
+    print_authority engine-ca /etc/docker/tls
     echo "rotation=$(cat $rotation_mark 2>/dev/null)"
     devices | awk '$1 !~ /^(docker|veth|br-|skep0$)/ { print $2 }' | words addresses
     ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | words routes
@@ -41,6 +43,11 @@ inspect_facts() {
 }
 
 words() { echo "$1=$(tr '\n' ' ')"; }
+
+# KEY FOLDER: prints the hash of the CA in those TLS files, unless they are not in use yet.
+print_authority() {
+    [ ! -e "$2/people.pem" ] || [ -e "$2/mark.new" ] || echo "$1=$(sed '/^#/d; /^-----END/q' "$2/people.pem" | sha256)"
+}
 
 # ask SOCKET COMMAND FORMAT
 ask() { timeout 10 docker -H "unix://$1" "$2" --format "$3" 2>/dev/null; }

@@ -1,4 +1,5 @@
 using Skep.Client;
+using Skep.Planning.Nodes;
 
 namespace Skep.Operations.Clusters;
 
@@ -34,6 +35,10 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
                 throw new CommandException($"cannot expel {node.Description.Hostname}, the only manager. "
                     + "Promote another node first: docker node promote NODE");
             changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
+            var costs = await new Stacks.Nodes.NodeGuard().CostsAsync(
+                api, new Dictionary<string, NodeAction> { [node.ID] = NodeAction.Remove }, cancellation);
+            foreach (var data in costs.SelectMany(cost => cost.AtRisk))
+                context.Warn($"this stays on {name}, so its services lose it: {data.Details}");
         }
         changes.Add("rotate the root CA and both join tokens");
         changes.AddRange(await EffectsOnTokensAsync(cancellation));
@@ -118,8 +123,11 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
                 return !cluster.RootRotationInProgress;
             var next = cluster.TLSInfo.CertIssuerPublicKey ?? [];
             var nodes = await api.Nodes.ListAsync(cancellation);
-            var done = nodes.Count(node => next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? []));
-            if ($"rotating the root CA: {done} of {nodes.Count} nodes have a new certificate" is var line && line != reported)
+            var waiting = nodes.Where(node => !next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? [])).ToList();
+            var down = waiting.Where(node => node.Status.State != Docker.NodeState.Ready).Select(node => node.Description.Hostname);
+            var line = $"rotating the root CA: {nodes.Count - waiting.Count} of {nodes.Count} nodes have a new certificate"
+                + (down.ToList() is [_, ..] names ? $". Start these, or remove them with docker node rm: {Amounts.Shorten(names)}" : "");
+            if (line != reported)
                 context.Report(reported = line);
         }
     }

@@ -10,6 +10,9 @@ namespace Skep.Operations.Clusters;
 
 public sealed record RotateKeysRequest(HostRequest Options, RotatedKeys Keys = RotatedKeys.All)
 {
+    /// <inheritdoc cref="KeyRotation.StartsOver"/>
+    public bool StartsOver { get; init; }
+
     /// <summary>A host whose node was expelled just now. It is taken out of the cluster file.</summary>
     public SshTarget? Expelled { get; init; }
 }
@@ -35,7 +38,10 @@ public static class RotateKeysOperation
         using var hosts = await ClusterHosts.OpenAsync(context, file, options.File, cancellation);
         var spec = hosts.Spec with { Hosts = [.. hosts.Spec.Hosts.Where(host => host.Target != request.Expelled)] };
         var (guard, steps) = (DataGuards.Create(hosts.Ssh, options.AbandonedVolumes), new ApplyReport(context, spec));
-        using var rotation = new KeyRotation(spec, request.Keys, hosts.Ssh, context.Clock, guard, steps.Line);
+        using var rotation = new KeyRotation(spec, request.Keys, hosts.Ssh, context.Clock, guard, steps.Line)
+        {
+            StartsOver = request.StartsOver,
+        };
         context.Report($"Inspecting {Amounts.Say((spec.Hosts.Count, "host"))} …");
         await rotation.ConnectAsync(options.IsDryRun, cancellation);
 
@@ -146,7 +152,10 @@ public static class RotateKeysOperation
         if (plan.Began is { } began)
             context.Report($"Whoever had access after {TimeOf(began)} may know the new keys. To replace those, run this command again.");
         if (users.Count > 0)
+        {
             ReportUsers(context, users, options, "Issue new credentials, and send them to their users. For PEM files, add --pem DIR:");
+            context.Report("Revoke the users that you do not know instead. To see who has added them: skep history --kind user");
+        }
         if (plan.Keys.HasFlag(RotatedKeys.ApiAuthority))
             context.Report("Older backups of the cluster have the former CA. Make a new one, and rotate again if you restore an old one.");
     }

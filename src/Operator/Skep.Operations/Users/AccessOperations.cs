@@ -72,6 +72,11 @@ public static class AccessOperations
         context.Report(files.Usage);
         if (managers.Count > 1 && files.Variables?[DockerEndpoint.ManagersVariable] is { } list)
             context.Report($"For failover to the other managers, also set: {DockerEndpoint.ManagersVariable}={list}");
+        if (users.IsRotating)
+        {
+            context.Warn("the API's CA is being rotated, so this credential works only on hosts that have their new certificate. "
+                + $"If that rotation was interrupted, complete it: {Clusters.RotateKeysOperation.Command}");
+        }
         var hosts = await session.UpdateHostsAsync(users, cancellation);
         return new(grant.Name, null)
         {

@@ -119,7 +119,7 @@ internal sealed class ApiConnection : IDisposable
                 when Host.StartsWith("unix://", StringComparison.Ordinal) => "no such socket",
             _ when Host.StartsWith("tcp://", StringComparison.Ordinal) && !HasMetManager && WasCutOff(failure) =>
                 $"{failure.GetBaseException().Message.TrimEnd('.')}; with TLS, your certificate may have expired or been revoked, "
-                + "or the cluster's CA was rotated",
+                + "or the cluster's CA was rotated. An admin can issue a new one with skep access grant",
             SocketException socket => new SocketException((int)socket.SocketErrorCode).Message,
             IOException => "the connection was closed",
             _ => failure.Message,

@@ -28,6 +28,9 @@ public sealed class UserList(IReadOnlyDictionary<string, string>? labels)
     /// <summary>The hosts that go by their CA file, and not by this list: their ssh targets, separated by spaces.</summary>
     public const string FileHostsLabel = "skep.access.file-hosts";
 
+    /// <summary>Set while some hosts may still have a certificate of the former CA.</summary>
+    public const string RotatingLabel = "skep.access.rotating";
+
     /// <summary>Begins a CA file that is only a copy of this list, and may be outdated.</summary>
     public const string CopyHeader = "# The users in the cluster's state replace these.\n";
 
@@ -40,6 +43,9 @@ public sealed class UserList(IReadOnlyDictionary<string, string>? labels)
 
     public IReadOnlyList<string> FileHosts { get; } =
         labels?.GetValueOrDefault(FileHostsLabel)?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <inheritdoc cref="RotatingLabel"/>
+    public bool IsRotating { get; } = labels?.ContainsKey(RotatingLabel) == true;
 
     public IReadOnlyList<ApiUser> Users => field ??=
         [.. Credentials.OrderBy(user => user.Key, StringComparer.Ordinal).Select(user => Parse(user.Key, user.Value)).OfType<ApiUser>()];

@@ -102,6 +102,8 @@ internal sealed class RotationSequence
             Violate(Invariant.NoFormerKey, $"exit 0, but a host or the cluster still has: {former[index]}");
         if (_servers.Find(server => server.Keys.RotationMark is not null) is { } marked)
             Violate(Invariant.Matches, $"exit 0, but {marked.Name} is still marked");
+        if (new UserList(Users.Spec.Annotations.Labels).IsRotating)
+            Violate(Invariant.Matches, "exit 0, but grants still warn of the rotation");
         if (kept.Except(Kept()).FirstOrDefault() is { } lost)
             Violate(Invariant.Undisturbed, $"this no longer holds: {lost}");
     }

@@ -9,6 +9,9 @@ namespace Skep.Simulation.Deployments.Lifecycle;
 /// <summary>A server's WireGuard keys and TLS files, and the scripts that change them.</summary>
 internal sealed class ServerKeys(Server server)
 {
+    /// <summary>No file: what the host says of its CA.</summary>
+    private const string Fingerprint = "fingerprint";
+
     private string? _nextKey;
     private string _self = "";
     private string _mark = "";
@@ -40,6 +43,8 @@ internal sealed class ServerKeys(Server server)
         manager-serves={(_settings?.Contains("people.pem", StringComparison.Ordinal) == true ? "true" : "")}
         manager-tls={SkepdFiles.GetValueOrDefault("mark.new")}
         engine-tls={EngineFiles.GetValueOrDefault("mark.new")}
+        manager-ca={SkepdFiles.GetValueOrDefault(Fingerprint)}
+        engine-ca={EngineFiles.GetValueOrDefault(Fingerprint)}
         rotation={RotationMark}
 
         """;
@@ -95,8 +100,11 @@ internal sealed class ServerKeys(Server server)
         using var tar = new TarReader(archive, leaveOpen: true);
         while (tar.GetNextEntry() is { } entry)
         {
+            var text = new StreamReader(entry.DataStream!).ReadToEnd();
+            if (entry.Name == "people.pem")
+                files[Fingerprint] = Hosts.Rotation.RotationMark.FingerprintOf($"{text[PemEncoding.Find(text).Location]}\n");
             if (!(keepsUsers && entry.Name == "people.pem" && files.ContainsKey(entry.Name)))
-                files[entry.Name] = new StreamReader(entry.DataStream!).ReadToEnd();
+                files[entry.Name] = text;
         }
     }
 

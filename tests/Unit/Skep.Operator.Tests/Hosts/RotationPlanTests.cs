@@ -45,6 +45,22 @@ public sealed class RotationPlanTests
     }
 
     [Fact]
+    public void A_host_with_the_new_CA_is_done_whatever_users_it_knows()
+    {
+        Interrupt();
+        _hosts[s_manager] = _hosts[s_manager] with { SkepdAuthority = RotationMark.FingerprintOf(_spec.Access!.Authority) };
+        Assert.Empty(Plan().Certificates);
+    }
+
+    [Fact]
+    public void After_an_expulsion_it_starts_over()
+    {
+        Interrupt();
+        var plan = RotationPlan.Of(_spec, Seen(), RotatedKeys.All, s_now.AddMinutes(3), startsOver: true);
+        Assert.Equal((null, true, 2), (plan.Began, plan.ReplacesAuthority, plan.MeshHosts.Count));
+    }
+
+    [Fact]
     public void After_a_day_it_starts_over()
     {
         Interrupt();
