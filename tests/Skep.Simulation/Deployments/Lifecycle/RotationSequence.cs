@@ -31,6 +31,7 @@ internal sealed class RotationSequence
     private readonly Datacenter _datacenter;
     private readonly Releases _releases = new();
     private List<Server> _servers = [];
+    private HashSet<string> _abandoned = [];
     private bool _hasEnded;
 
     public RotationSequence(int seed, RotationMutant mutant, TextWriter? trace = null)
@@ -40,7 +41,8 @@ internal sealed class RotationSequence
         _datacenter = new(_cluster, Violate);
     }
 
-    private HostRequest Options => new(_releases.ClusterFile) { Packages = _releases.FolderOf(SystemImage.Version) };
+    private HostRequest Options =>
+        new(_releases.ClusterFile) { Packages = _releases.FolderOf(SystemImage.Version), AbandonedVolumes = _abandoned };
 
     private Wire.Config Users => _cluster.State.Configs.ByName(UserList.ConfigName)!;
 
@@ -185,6 +187,13 @@ internal sealed class RotationSequence
         _cluster.Trace.Note($"  {outcome}");
         _cluster.Trace.Write($"  {process.Message}");
         _counts.Add($"{name}: {outcome}".ToLowerInvariant());
+        // A drain may leave the volumes of a plain stack behind, and the user agrees.
+        var volumes = _cluster.Hosts.SelectMany(host => host.Volumes.Keys).ToHashSet();
+        if (outcome == Outcome.Refused && !_abandoned.SetEquals(volumes))
+        {
+            _abandoned = volumes;
+            return await AttemptAsync(name, operation, faults);
+        }
         return outcome == Outcome.Succeeded ? null : process.Message;
     }
 
