@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Skep.Stacks;
 
 namespace Skep.Hosts;
@@ -23,11 +24,16 @@ internal static class HostLoop
             throw new CommandException(otherwise);
     }
 
-    /// <param name="problem">Stands before the names of the hosts.</param>
-    /// <exception cref="CommandException">There are failures. Its details have their reasons.</exception>
-    public static void ThrowIfAny(IReadOnlyDictionary<SshTarget, string> failures, string problem)
+    /// <summary>Like <see cref="AskAsync"/>, for work that must succeed on every host.</summary>
+    /// <param name="problem">Stands before the names of the hosts that have failed.</param>
+    /// <exception cref="CommandException">Some have. Its details have their reasons.</exception>
+    public static async Task RequireAllAsync<T>(
+        TimeProvider clock, IEnumerable<T> hosts, Func<T, SshTarget> target, string problem, Func<T, CancellationToken, Task> work,
+        CancellationToken cancellation)
     {
-        if (failures.Count > 0)
+        var failures = new ConcurrentDictionary<SshTarget, string>();
+        await AskAsync(clock, hosts, target, work, (host, reason) => failures[host] = reason, cancellation);
+        if (!failures.IsEmpty)
         {
             throw new CommandException($"{problem} {Doctor.Checks.Some(failures.Keys.Select(host => $"{host}"))}")
             {

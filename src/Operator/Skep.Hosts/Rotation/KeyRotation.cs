@@ -181,20 +181,16 @@ public sealed class KeyRotation(
 
     private async Task<IReadOnlyDictionary<SshTarget, HostFacts>> InspectAsync(CancellationToken cancellation)
     {
-        var failures = new ConcurrentDictionary<SshTarget, string>();
-        var hosts = await HostFacts.ReadAllAsync(
-            ssh, clock, spec.Hosts.Select(host => host.Target), (host, reason) => failures[host] = reason, cancellation);
-        HostLoop.ThrowIfAny(failures, "a rotation needs all hosts. Start these, or remove them from the cluster and from cluster.yaml:");
+        var hosts = new ConcurrentDictionary<SshTarget, HostFacts>();
+        await OnHostsAsync(spec.Hosts.Select(host => host.Target),
+            "a rotation needs all hosts. Start these, or remove them from the cluster and from cluster.yaml:",
+            async (host, stop) => hosts[host] = await HostFacts.ReadAsync(ssh, host, stop), cancellation);
         return hosts;
     }
 
-    private async Task OnHostsAsync(
-        IEnumerable<SshTarget> hosts, string problem, Func<SshTarget, CancellationToken, Task> work, CancellationToken cancellation)
-    {
-        var failures = new ConcurrentDictionary<SshTarget, string>();
-        await HostLoop.AskAsync(clock, hosts, host => host, work, (host, reason) => failures[host] = reason, cancellation);
-        HostLoop.ThrowIfAny(failures, problem);
-    }
+    private Task OnHostsAsync(
+        IEnumerable<SshTarget> hosts, string problem, Func<SshTarget, CancellationToken, Task> work, CancellationToken cancellation) =>
+        HostLoop.RequireAllAsync(clock, hosts, host => host, problem, work, cancellation);
 
     private static async Task NamingAsync(SshTarget host, Func<Task> work)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Skep.Hosts.Network;
 
 namespace Skep.Hosts.Rotation;
@@ -36,13 +35,9 @@ internal sealed class MeshKeySwitch(ISsh ssh, TimeProvider clock)
             : Task.CompletedTask;
     }
 
-    private async Task SendAsync(List<MeshPeer> hosts, HostScript script, Mesh mesh, string[] more, CancellationToken cancellation)
-    {
-        var failures = new ConcurrentDictionary<SshTarget, string>();
-        await HostLoop.AskAsync(clock, hosts, peer => SshTarget.Parse(peer.Host),
+    private Task SendAsync(List<MeshPeer> hosts, HostScript script, Mesh mesh, string[] more, CancellationToken cancellation) =>
+        HostLoop.RequireAllAsync(clock, hosts, peer => SshTarget.Parse(peer.Host), "cannot update the WireGuard peers of",
             (peer, stop) =>
                 ssh.SendAsync(SshTarget.Parse(peer.Host), script, [.. mesh.ArgumentsFor(peer.Address), .. more], mesh.Text, stop),
-            (host, reason) => failures[host] = reason, cancellation);
-        HostLoop.ThrowIfAny(failures, "cannot update the WireGuard peers of");
-    }
+            cancellation);
 }
