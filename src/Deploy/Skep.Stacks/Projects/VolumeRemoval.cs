@@ -50,7 +50,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         await store.WriteOldCopiesAsync(volume.Name, known.Without(known.Names.Except(volume.Unasked)), cancellation);
         if (record is not null)
             await store.WriteAsync(volume.Name, record: null, cancellation);
-        if (cluster.Permit != Permit.All || volume.Unasked.Count > 0)
+        if (cluster.Permit.Role != Role.Admin || volume.Unasked.Count > 0)
             return;
         string[] names = [VolumeOptionsRecord.NameOf(volume.Name), new WriterRecord(WriterRecord.Volume, volume.Name).ConfigName];
         foreach (var name in names)

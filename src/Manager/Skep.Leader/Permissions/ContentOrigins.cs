@@ -32,10 +32,10 @@ public static class ContentOrigins
         var users = (
             from one in added
             where one.Record!.Kind == WriterRecord.Volume
-            from user in before.UsersOf(new(one.Record!.Name))
+            from user in before.UsersOf(new(WriterRecords.FullNameOf(one.Record!)))
             where user.Annotations.Name != service && Control.Names.Sees(wanted.Annotations, user.Annotations)
             select user.Annotations.Name).Distinct().Order(StringComparer.Ordinal).ToList();
-        var configs = added.Select(one => one.Record!.ConfigName).Distinct();
+        var configs = added.Select(one => WriterRecords.ConfigOf(after.State, one.Record!, wanted)).Distinct();
         return $"{service} {reasons}. As an admin, delete what you do not trust"
             + (users.Count > 0 ? $", and check the other services with these volumes ({string.Join(", ", users)})" : "")
             + $". Then accept the rest: docker config rm {string.Join(' ', configs)}";
@@ -71,37 +71,48 @@ public static class ContentOrigins
             let writer = ContentWriter.Of(file.Content.Annotations?.Labels)
             where writer is not null
             let what = $"the {file.Kind} {file.Content.Annotations!.Name}"
-            select (writer, What: what, Key: file.Content.Id, Record: (WriterRecord?)null);
+            select (Writer: ContentWriter.PermitOf(writer), What: what, Key: file.Content.Id, Record: (WriterRecord?)null);
         // Skep's helpers have host access, but only copy the volumes that they mount.
         var sources = VolumeLabels.IsSkeps(spec.Annotations.Labels) ? [] : claims.SourcesOf(spec);
         var records =
             from source in sources
             from use in WriterRecords.Of(state, source)
             where use.Record.Writer is not null
-            select (writer: use.Record.Writer!, What: NounOf(use.Record), Key: use.Name, Record: (WriterRecord?)use.Record);
+            select (Writer: PermitOf(use.Record), What: NounOf(use.Record, spec), Key: use.Name, Record: (WriterRecord?)use.Record);
         var fed =
             from input in files.Concat(records)
-            group input by input.writer into inputs
-            where claims.IsBeyond(ContentWriter.PermitOf(inputs.Key), spec)
-            let who = inputs.Key == Permit.Deployer ? "a deployer" : "an operator"
+            group input by input.Writer into inputs
+            where claims.IsBeyond(inputs.Key, spec)
+            let who = inputs.Key.Namespace.Length > 0 ? $"a user of the namespace {inputs.Key.Namespace}"
+                : inputs.Key.Project.Length > 0 ? "a deployer"
+                : "an operator"
             from input in inputs
             select new Unproven($"has host access, and {input.What} was written by {who}", input.Key, input.Record);
-        var project = spec.Annotations.Label(DockerLabels.Stack) ?? "";
+        var project = FullName.Short(spec.Annotations.Label(DockerLabels.Stack) ?? "");
         var taken =
             from use in project.Contains('_', StringComparison.Ordinal) ? WriterRecords.Of(state, spec) : []
+            where use.Record.Namespace == spec.Annotations.Namespace
             where use.Record.Project is { } other && project.StartsWith($"{other}_", StringComparison.Ordinal)
                 && use.Name.StartsWith($"{project}_", StringComparison.Ordinal)
             select new Unproven(
-                $"has {NounOf(use.Record)}, which the deployer of {use.Record.Project} has used as its own", use.Name, use.Record);
+                $"has {NounOf(use.Record, spec)}, which the deployer of {use.Record.Project} has used as its own", use.Name, use.Record);
         return [.. fed, .. taken];
     }
 
-    private static string NounOf(WriterRecord record) => record.Kind switch
+    private static Permit PermitOf(WriterRecord record) => record is { Writer: WriterRecord.Team, Namespace: not "" }
+        ? Permit.Of(role: null, record.Namespace)
+        : ContentWriter.PermitOf(record.Writer!);
+
+    private static string NounOf(WriterRecord record, ServiceSpec user)
     {
-        WriterRecord.Volume => $"the volume {record.Name}",
-        WriterRecord.Network => $"the network {record.Name}",
-        _ => $"an image of {record.Name}",
-    };
+        var name = record.Namespace == user.Annotations.Namespace ? record.Name : WriterRecords.FullNameOf(record);
+        return record.Kind switch
+        {
+            WriterRecord.Volume => $"the volume {name}",
+            WriterRecord.Network => $"the network {name}",
+            _ => $"an image of {name}",
+        };
+    }
 
     private static IEnumerable<(string Kind, IContent Content)> FilesOf(ClusterState state, ServiceSpec? spec)
     {

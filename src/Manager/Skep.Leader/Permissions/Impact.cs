@@ -22,6 +22,9 @@ public enum Impact
     /// <summary>Backups read a folder of the host, and restores overwrite it. No namespace can allow that.</summary>
     HostBackup,
 
+    /// <summary>The host access of a service outside the writer's namespace, whose allowances do not count there.</summary>
+    OutsideAccess,
+
     /// <summary>A host mount that gives no control of the host: its time zone, or a share of a file server.</summary>
     PlainHostMount,
 
@@ -68,5 +71,5 @@ public sealed record Claim(Impact Impact, string What, string Value = "")
 {
     /// <summary>Whoever decides what runs in such a container has that access too.</summary>
     public bool IsHostAccess => Impact is Impact.HostMounts or Impact.HostNetwork or Impact.Privileged or Impact.HostGrant
-        or Impact.HostBackup or Impact.PlainHostMount or Impact.RemoteLogs;
+        or Impact.HostBackup or Impact.OutsideAccess or Impact.PlainHostMount or Impact.RemoteLogs;
 }

@@ -24,7 +24,7 @@ internal static class LeaderGuard
 
         var response = ControlApi.Handle(turn, ContentOrigins.Mark(state, writer, request));
         if (write is { Present: NetworkSpec, Wanted: null })
-            WriterRecords.Remove(turn, new(WriterRecord.Network, write.Name));
+            WriterRecords.Remove(turn, WriterRecords.OfNetwork(write.Name));
         records.ForEach(record => WriterRecords.Put(turn, record));
         return response;
     }
@@ -33,9 +33,9 @@ internal static class LeaderGuard
     {
         { Wanted: ServiceSpec spec } when new VolumeClaims(state) is var claims =>
             OfVolumes(claims, writer, write, spec) ?? ContentOrigins.RefusalOf(claims, write.Present as ServiceSpec, claims, spec),
-        { Wanted: ConfigSpec } when ContentWriter.Of(writer) is not null
+        { Wanted: ConfigSpec } when WriterRecord.WriterOf(writer) is not null
             && WriterRecord.Parse(write.Name, write.After!.Labels) is { Kind: WriterRecord.Image } image
-            && WriterRecords.RefusalOfImage(state, writer, image.Name) is { } refusal => refusal,
+            && WriterRecords.RefusalOfImage(state, writer, WriterRecords.FullNameOf(image)) is { } refusal => refusal,
         { Present: null } => SharedLimits.RefusalOf(state, writer, write.Wanted),
         _ => SharedLimits.RefusalOf(state, writer, request),
     };

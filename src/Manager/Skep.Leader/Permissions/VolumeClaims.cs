@@ -43,7 +43,8 @@ public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>?
         claim.IsHostAccess && PermissionTable.RowOf(claim.Impact).For(writer) == Permission.No;
 
     /// <summary>Whether a service has host access that such a writer can never get, also through its volumes.</summary>
-    public bool IsBeyond(Permit writer, ServiceSpec spec) => All(spec, writer).Any(claim => IsBeyond(writer, claim));
+    public bool IsBeyond(Permit writer, ServiceSpec spec) =>
+        (AccessBeyond(writer, spec) ?? OfReaders(spec, writer).FirstOrDefault()) is not null;
 
     /// <summary>Whether the spec itself has such access, so that an admin has written it.</summary>
     public bool IsAdmins(Permit writer, IMessage spec) => Claims.Of(state, spec).Any(claim => IsBeyond(writer, claim));
@@ -76,6 +77,13 @@ public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>?
     private static IEnumerable<VolumeName> WrittenBy(ServiceSpec spec) =>
         VolumeName.In(spec).Where(use => Writes(use.Mount)).Select(use => use.Name);
 
+    /// <summary>Outside its namespace, a team may feed only what a deployer may, whatever the namespace allows.</summary>
+    private Claim? AccessBeyond(Permit writer, ServiceSpec spec) =>
+        writer.Namespace.Length == 0 || writer.Namespace == spec.Annotations.Namespace
+            ? Claims.Of(state, spec).Concat(OfOptions(spec)).FirstOrDefault(claim => IsBeyond(writer, claim))
+            : AccessBeyond(ContentWriter.PermitOf(Permit.Deployer), spec) is { } claim ? claim with { Impact = Impact.OutsideAccess }
+            : null;
+
     private IEnumerable<Claim> OfOptions(ServiceSpec spec) =>
         from use in VolumeName.In(spec)
         from record in UsersOf(use.Name).SelectMany(OptionsIn).Concat(FormerOptions).Distinct()
@@ -95,7 +103,7 @@ public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>?
             {
                 foreach (var reader in UsersOf(next).Where(reader => seen.Add(reader.Annotations.Name)))
                 {
-                    if (Claims.Of(state, reader).Concat(OfOptions(reader)).FirstOrDefault(claim => IsBeyond(writer, claim)) is { } access)
+                    if (AccessBeyond(writer, reader) is { } access)
                     {
                         var name = Control.Names.Sees(spec.Annotations, reader.Annotations) ? reader.Annotations.Name : "a service";
                         yield return new(access.Impact, $"the volume {volume} (whose files reach {name}, which has host access; "

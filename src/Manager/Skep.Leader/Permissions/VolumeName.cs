@@ -36,6 +36,10 @@ public readonly partial record struct VolumeName(string Text)
             && (other.End.EndsWith(End, StringComparison.Ordinal) || End.EndsWith(other.End, StringComparison.Ordinal)),
     };
 
+    /// <summary>As a namespace calls it. All volumes of its services are its own.</summary>
+    public VolumeName Within(string space) =>
+        FullName.OwnerOfVolume(Text) is var (owner, inner) && owner == space ? new(inner) : this;
+
     public override string ToString() => FullName.OwnerOfVolume(Text)?.Volume ?? Text;
 
     private bool Frames(VolumeName plain) =>

@@ -18,22 +18,39 @@ public static class WriterRecords
         var volumes =
             from use in VolumeName.In(spec)
             from config in state.Configs.RecordsOf(WriterRecord.Volume)
-            where use.Name.Overlaps(new(WriterRecord.NameIn(config.Labels)))
             let record = WriterRecord.Parse(config.Name, config.Labels)
-            where record is not null
-            select (use.Name.Text, record);
+            where record is not null && use.Name.Overlaps(new(FullNameOf(record)))
+            select (use.Name.Within(spec.Annotations.Namespace).Text, record);
         var networks = NetworkKinds.Of(spec).Select(use => state.Networks.GetValueOrDefault(use.Target)).OfType<Network>()
-            .Select(network => Find(state, new(WriterRecord.Network, network.Spec.Annotations.Name)));
-        var image = RepositoryOf(spec) is { } repository ? Find(state, new(WriterRecord.Image, repository)) : null;
+            .Select(network => Find(state, OfNetwork(network.Spec.Annotations.Name)));
+        var image = RepositoryOf(spec) is { } repository ? Find(state, OfImage(repository)) : null;
         return volumes.Concat(networks.Append(image).OfType<WriterRecord>().Select(record => (record.Name, record)));
     }
 
     /// <summary>Any other config with a record's name counts as an operator's record.</summary>
-    /// <param name="subject">Only its kind and name are used.</param>
+    /// <param name="subject">Only its kind, name and namespace are used.</param>
     public static WriterRecord? Find(ClusterState state, WriterRecord subject) =>
         state.Configs.ByName(subject.ConfigName)?.Spec.Annotations is { } config
             ? WriterRecord.Parse(config.Name, config.Labels) ?? subject with { Writer = ContentWriter.Operator }
             : null;
+
+    /// <summary>What the whole cluster calls the record's volume, network or repository.</summary>
+    public static string FullNameOf(WriterRecord record) => record switch
+    {
+        { Namespace: "" } => record.Name,
+        { Kind: WriterRecord.Volume } => FullName.VolumesOf(record.Namespace) + record.Name,
+        { Kind: WriterRecord.Image } => BuiltInRegistry.PrefixOf(record.Namespace) + record.Name,
+        _ => FullName.Of(record.Name, record.Namespace),
+    };
+
+    /// <summary>
+    /// Names a stored record in an admin's command, for the refusal of a service. A namespace's messages have no full names,
+    /// so it gets the ID.
+    /// </summary>
+    public static string ConfigOf(ClusterState state, WriterRecord record, ServiceSpec refused) =>
+        record.Namespace.Length > 0 && record.Namespace == refused.Annotations.Namespace
+            ? state.Configs.ByName(record.ConfigName)!.Id
+            : record.ConfigName;
 
     public static ConfigSpec SpecOf(WriterRecord record) => new()
     {
@@ -51,7 +68,7 @@ public static class WriterRecords
             where RepositoryOf(service.Spec) == repository && claims.IsBeyond(writer, service.Spec)
             where removedTag is null
                 || service.Spec.Task.Container.Image.Split('@')[0].EndsWith($":{removedTag}", StringComparison.Ordinal)
-            let name = service.Spec.Annotations.Namespace.Length == 0 ? service.Spec.Annotations.Name : "a service"
+            let name = service.Spec.Annotations.Namespace == writer.Namespace ? FullName.Short(service.Spec.Annotations.Name) : "a service"
             select $"only admins can change the images of {repository}, because {name} runs one with host access").FirstOrDefault();
     }
 
@@ -61,9 +78,9 @@ public static class WriterRecords
         IEnumerable<WriterRecord> records = write.Wanted switch
         {
             ServiceSpec spec when IsWritersCode(state, writer, write) => OfVolumes(state, writer, spec),
-            NetworkSpec network when ContentWriter.Of(writer) is { } role =>
+            NetworkSpec network when WriterRecord.WriterOf(writer) is { } role =>
             [
-                new(WriterRecord.Network, network.Annotations.Name)
+                OfNetwork(network.Annotations.Name) with
                 {
                     Writer = IsPlain(network) ? null : role,
                     Project = IsAmbiguous(writer, network.Annotations.Name) ? writer.Project : null,
@@ -84,10 +101,14 @@ public static class WriterRecords
     }
 
     /// <summary>Whether a limited user chooses what runs in a service. It does not if it scales, restarts or moves one.</summary>
+    /// <remarks>An operator can only roll Skep's own services back. A team can give any stack such a name.</remarks>
     internal static bool IsWritersCode(ClusterState state, Permit writer, Write write) =>
-        ContentWriter.Of(writer) is not null && write.Wanted is ServiceSpec spec
-        && !VolumeLabels.IsSkeps(spec.Annotations.Labels) && !Claims.HasSameContainer(write.Present as ServiceSpec, spec)
-        && !new VolumeClaims(state).IsAdmins(writer, spec);
+        WriterRecord.WriterOf(writer) is not null && write.Wanted is ServiceSpec spec
+        && (writer.IsConfined || !VolumeLabels.IsSkeps(spec.Annotations.Labels))
+        && !Claims.HasSameContainer(write.Present as ServiceSpec, spec) && !new VolumeClaims(state).IsAdmins(writer, spec);
+
+    internal static WriterRecord OfNetwork(string fullName) =>
+        new(WriterRecord.Network, FullName.Short(fullName)) { Namespace = FullName.NamespaceOf(fullName) };
 
     internal static void Put(Turn turn, WriterRecord record)
     {
@@ -103,15 +124,22 @@ public static class WriterRecords
             turn.Emit(new Mutation { RemoveConfig = new() { Id = config.Id } });
     }
 
+    private static WriterRecord OfImage(string repository) => repository.Split('/', 2) is [['n', 's', '.', .. var space], var inner]
+        ? new(WriterRecord.Image, inner) { Namespace = space }
+        : new(WriterRecord.Image, repository);
+
     /// <summary>A volume that one of the project's services has already may be an admin's grant.</summary>
     private static IEnumerable<WriterRecord> OfVolumes(ClusterState state, Permit writer, ServiceSpec spec) =>
         from use in VolumeName.In(spec)
-        let isTaken = IsAmbiguous(writer, use.Name.Text) && !new VolumeClaims(state).UsersOf(use.Name).Any(user =>
-            user.Annotations.Label(DockerLabels.Stack) == writer.Project
+        let space = spec.Annotations.Namespace
+        let volume = use.Name.Within(space)
+        let isTaken = IsAmbiguous(writer, volume.Text) && !new VolumeClaims(state).UsersOf(use.Name).Any(user =>
+            user.Annotations.Label(DockerLabels.Stack) == FullName.Of(writer.Project, space)
             && VolumeName.In(user).Any(other => other.Name == use.Name))
-        select new WriterRecord(WriterRecord.Volume, use.Name.AnyVersion)
+        select new WriterRecord(WriterRecord.Volume, volume.AnyVersion)
         {
-            Writer = VolumeClaims.Writes(use.Mount) ? ContentWriter.Of(writer) : null,
+            Namespace = space,
+            Writer = VolumeClaims.Writes(use.Mount) ? WriterRecord.WriterOf(writer) : null,
             Project = isTaken ? writer.Project : null,
         };
 

@@ -44,7 +44,7 @@ internal sealed class DeploymentPreview(ClusterState state, Asker asker, Types.A
         {
             var name = Narrow(spec.Annotations.Name);
             if (ContentOrigins.RefusalOf(before, _removed.Contains(name) ? null : Find(name), after, spec) is { } refusal)
-                result.Refusals.TryAdd(name, refusal);
+                result.Refusals.TryAdd(name, Narrow(refusal));
         }
 
         var preview = AdmissionPreview.Of(state, _space, changes);

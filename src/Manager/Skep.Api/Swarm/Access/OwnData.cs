@@ -36,8 +36,8 @@ internal static class OwnData
     {
         if (write.IsOf<ConfigSpec>() && write.Name.EndsWith($".{VolumeOptionsRecord.Kind}", StringComparison.OrdinalIgnoreCase))
             return "only admins can write or remove the record of a volume's options";
-        if (write.IsOf<ConfigSpec>() && WriterRecord.IsConfigName(write.Name))
-            return "only admins can write or remove the record of what a deployer or an operator has written";
+        if (write.IsOf<ConfigSpec>() && WriterRecord.IsConfigName(FullName.Short(write.Name)))
+            return "only admins can write or remove the record of what other users have written";
         if (write is not { Present: ConfigSpec or SecretSpec, Before: { } target })
             return null;
         if (IsKey(target))

@@ -72,9 +72,7 @@ internal sealed class Tenant(ClusterState state, Permit permit)
 
     /// <summary>The named volumes of a service, as its namespace calls them.</summary>
     public IEnumerable<(string Volume, Mount Mount)> MountsOf(ServiceSpec spec) =>
-        from use in VolumeName.In(spec)
-        let name = use.Name.Text
-        select (FullName.OwnerOfVolume(name) is var (space, inner) && space == permit.Namespace ? inner : name, use.Mount);
+        VolumeName.In(spec).Select(use => (use.Name.Within(permit.Namespace).Text, use.Mount));
 
     public IEnumerable<string> VolumesOf(ServiceSpec spec) => MountsOf(spec).Select(use => use.Volume);
 

@@ -19,10 +19,12 @@ internal sealed class VolumeRules(Tenant tenant)
     /// <summary>The volumes that the deployer has mounted as its own, before there was the project that they belong to.</summary>
     public IEnumerable<Denial> Taken(ServiceSpec spec) =>
         from use in VolumeName.In(spec)
-        let record = WriterRecords.Find(tenant.State, new(WriterRecord.Volume, use.Name.AnyVersion))
-        where record?.Project == tenant.Project && !tenant.OwnsVolume(use.Name.Text)
+        let space = tenant.Permit.Namespace
+        let volume = use.Name.Within(space)
+        let record = WriterRecords.Find(tenant.State, new(WriterRecord.Volume, volume.AnyVersion) { Namespace = space })
+        where record?.Project == tenant.Project && !tenant.OwnsVolume(volume.Text)
         select new Denial(AccessRule.Reference, $"{tenant.Foreign($"the volume {use.Name}")}, and no admin has granted it. "
-            + $"Remove the mount, or ask an admin to accept it: docker config rm {record.ConfigName}");
+            + $"Remove the mount, or ask an admin to accept it: docker config rm {WriterRecords.ConfigOf(tenant.State, record, spec)}");
 
     public IEnumerable<Denial> ForeignBackups(List<ServiceSpec> services) =>
         from service in services

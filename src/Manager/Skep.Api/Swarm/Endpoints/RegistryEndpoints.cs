@@ -57,11 +57,11 @@ internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageIn
         await answer.Content.CopyToAsync(context.Http.Response.Body, context.Aborted);
     }
 
-    /// <summary>Keeps a deployer from the images of services with host access, and records where it pushes.</summary>
+    /// <summary>Keeps a limited user from the images of services with host access, and records where it pushes.</summary>
     private async Task AdmitAsync(ApiContext context, string repository, string tag)
     {
         var (request, permit) = (context.Http.Request, context.Asker.Permit);
-        if (ContentWriter.Of(permit) is not { } writer)
+        if (WriterRecord.WriterOf(permit) is not { } writer)
             return;
         var isPush = request.Method == "PUT";
         // Otherwise a push could pass the check now, and end after an admin's deployment.
@@ -69,7 +69,8 @@ internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageIn
             request.Body = await ReadManifestAsync(request.Body, context.Aborted);
         if (swarm.Read(space: "", state => WriterRecords.RefusalOfImage(state, permit, repository, isPush ? null : tag)) is { } why)
             throw Rights.Refusal(context.Asker, why);
-        var record = new WriterRecord(WriterRecord.Image, repository) { Writer = writer };
+        var inner = repository[BuiltInRegistry.PrefixOf(permit.Namespace).Length..];
+        var record = new WriterRecord(WriterRecord.Image, inner) { Namespace = permit.Namespace, Writer = writer };
         if (!isPush || swarm.Read(space: "", state => WriterRecords.Find(state, record)) is not null)
             return;
         try
