@@ -23,18 +23,8 @@ public static class SharedLimits
 
     /// <param name="write">The spec of a new network, config or secret, or a request that updates one of the last two.</param>
     /// <returns>Null if the limits allow it.</returns>
-    public static string? RefusalOf(ClusterState state, Permit writer, IMessage? write) => write switch
-    {
-        _ when writer.Role == Role.Admin => null,
-        NetworkSpec network => OfNetwork(state, QuotaOf(writer), network),
-        ConfigSpec config => OfFile("configs", state.Configs, writer, new Config { Spec = config }),
-        SecretSpec secret => OfFile("secrets", state.Secrets, writer, new Secret { Spec = secret }),
-        UpdateConfigRequest { Spec: not null } update =>
-            OfFile("configs", state.Configs, writer, new Config { Id = update.ConfigId, Spec = update.Spec }),
-        UpdateSecretRequest { Spec: not null } update =>
-            OfFile("secrets", state.Secrets, writer, new Secret { Id = update.SecretId, Spec = update.Spec }),
-        _ => null,
-    };
+    public static string? RefusalOf(ClusterState state, Permit writer, IMessage? write) =>
+        QuotasOf(writer).Select(quota => RefusalOf(state, quota, write)).FirstOrDefault(refusal => refusal is not null);
 
     /// <summary>Finds what an admin or an earlier release has let grow beyond the limits.</summary>
     /// <param name="hasRoles">False if nobody can log in as a deployer or an operator.</param>
@@ -78,6 +68,26 @@ public static class SharedLimits
         return found;
     }
 
+    private static string? RefusalOf(ClusterState state, Quota quota, IMessage? write) => write switch
+    {
+        NetworkSpec network => OfNetwork(state, quota, network),
+        ConfigSpec config => OfFile("configs", state.Configs, quota, new Config { Spec = config }),
+        SecretSpec secret => OfFile("secrets", state.Secrets, quota, new Secret { Spec = secret }),
+        UpdateConfigRequest { Spec: not null } update =>
+            OfFile("configs", state.Configs, quota, new Config { Id = update.ConfigId, Spec = update.Spec }),
+        UpdateSecretRequest { Spec: not null } update =>
+            OfFile("secrets", state.Secrets, quota, new Secret { Id = update.SecretId, Spec = update.Spec }),
+        _ => null,
+    };
+
+    /// <summary>The projects of a namespace share its limits.</summary>
+    private static Quota[] QuotasOf(Permit writer) => writer switch
+    {
+        { Role: Role.Admin } => [],
+        { Project: not "", Namespace: not "" } => [QuotaOf(writer), QuotaOf(Permit.Of(role: null, writer.Namespace))],
+        _ => [QuotaOf(writer)],
+    };
+
     private static Quota QuotaOf(Permit writer) =>
         writer.Project.Length > 0 ? new(writer, MaxNetworks, MaxFiles, Bytes: 256L << 20, PoolShare: (1, 8))
         : writer.Namespace.Length > 0 ? new(writer, Networks: 2_000, Files: 20_000, Bytes: 1L << 30, PoolShare: (1, 8))
@@ -100,7 +110,7 @@ public static class SharedLimits
     }
 
     /// <param name="written">With the ID of the object that it updates, if any.</param>
-    private static string? OfFile<T>(string kind, IReadOnlyDictionary<string, T> all, Permit writer, T written)
+    private static string? OfFile<T>(string kind, IReadOnlyDictionary<string, T> all, Quota quota, T written)
         where T : class, IContent
     {
         // New content counts as another object, because services and their rollbacks keep the former one.
@@ -111,7 +121,6 @@ public static class SharedLimits
         if (bytes <= 0)
             return null;
         // A project at its limit still needs leases and releases, to deploy a change that removes some files.
-        var quota = QuotaOf(writer);
         if (written.Annotations?.Labels.ContainsKey(RecordLabels.Kind) == true)
             quota = quota with { Files = 2 * quota.Files, Bytes = 2 * quota.Bytes };
         return quota.ExcessOf(kind, all.Values, files, bytes) is { } excess
