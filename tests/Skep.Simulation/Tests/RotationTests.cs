@@ -13,4 +13,11 @@ public sealed class RotationTests
         foreach (var result in Enumerable.Range(1, 12).Select(seed => SimulateDeployments.RunOne(seed, new RotationMutant())))
             Assert.True(result.Failure is null, SimulateDeployments.Describe(result));
     }
+
+    [Fact]
+    public void One_rotation_ends_more_interrupted_drains_than_it_has_rounds()
+    {
+        var result = new RotationSequence(seed: 1, new RotationMutant(), hosts: 17).RunWithInterruptedDrains();
+        Assert.True(result.Failure is null, SimulateDeployments.Describe(result));
+    }
 }

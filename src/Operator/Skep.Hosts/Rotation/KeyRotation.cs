@@ -99,8 +99,8 @@ public sealed class KeyRotation(
         }
         else if (plan.Peers.Count > 0)
             await UpdatePeersAsync(plan.Peers, cancellation);
-        else if (plan.Drains is [var drain, ..])
-            await EndDrainAsync(drain, cancellation);
+        else if (plan.Drains.Count > 0)
+            await EndDrainsAsync(plan.Drains, cancellation);
         else if (plan.ReplacesAuthority)
             await ReplaceAuthorityAsync(cancellation);
         else if (plan.Certificates.Count > 0)
@@ -121,10 +121,13 @@ public sealed class KeyRotation(
             report(null, $"updated the WireGuard peers of {Amounts.Say((changes.Count, "host"))}");
     }
 
-    private async Task EndDrainAsync(InterruptedDrain drain, CancellationToken cancellation)
+    private async Task EndDrainsAsync(IReadOnlyList<InterruptedDrain> drains, CancellationToken cancellation)
     {
-        await NamingAsync(drain.Host.Target, () => DrainOf(drain.Host).EndAsync(drain.NodeId, drain.Reactivates, cancellation));
-        report(drain.Host.Target, "ended the interrupted maintenance");
+        foreach (var drain in drains)
+        {
+            await NamingAsync(drain.Host.Target, () => DrainOf(drain.Host).EndAsync(drain.NodeId, drain.Reactivates, cancellation));
+            report(drain.Host.Target, "ended the interrupted maintenance");
+        }
     }
 
     private async Task ReplaceAuthorityAsync(CancellationToken cancellation)

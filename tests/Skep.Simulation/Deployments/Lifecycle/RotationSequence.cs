@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json.Nodes;
+using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Hosts;
 using Skep.Hosts.Access;
@@ -34,10 +36,10 @@ internal sealed class RotationSequence
     private HashSet<string> _abandoned = [];
     private bool _hasEnded;
 
-    public RotationSequence(int seed, RotationMutant mutant, TextWriter? trace = null)
+    public RotationSequence(int seed, RotationMutant mutant, TextWriter? trace = null, int hosts = 5)
     {
         (_seed, _random, _mutant) = (seed, new Random(seed), mutant);
-        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace), ["h1", "h2", "h3", "h4", "h5"]);
+        _cluster = new(_loop, new Random(_random.Next()), new Trace(_loop, trace), hosts);
         _datacenter = new(_cluster, Violate);
     }
 
@@ -46,14 +48,44 @@ internal sealed class RotationSequence
 
     private Wire.Config Users => _cluster.State.Configs.ByName(UserList.ConfigName)!;
 
-    public SequenceResult Run()
+    public SequenceResult Run() => Run(async () =>
+    {
+        await CreateClusterAsync(managers: _random.Next(1, 4), workers: _random.Next(1, 3));
+        for (var rotation = 0; rotation < Rotations; rotation++)
+            await RotateAsync();
+    });
+
+    /// <summary>One rotation finds an interrupted drain on each worker, after their engines have their new certificates.</summary>
+    public SequenceResult RunWithInterruptedDrains() => Run(async () =>
+    {
+        await CreateClusterAsync(managers: 1, workers: _datacenter.Servers.Count - 1, tls: "all");
+        await _loop.Delay(s_settling);
+        var rotation = SucceedAsync(
+            "cluster rotate-keys", context => RotateKeysOperation.RunAsync(context, new(Options, RotatedKeys.All), default));
+        foreach (var isRotating in (bool[])[true, false])
+        {
+            while (new UserList(Users.Spec.Annotations.Labels).IsRotating != isRotating && !rotation.IsCompleted)
+                await _loop.Delay(TimeSpan.FromMilliseconds(50));
+        }
+        foreach (var path in _servers.Skip(1).Select(server => $"/nodes/{server.Host.NodeId}"))
+        {
+            var node = JsonNode.Parse((await _datacenter.Api.SendAsync(new("GET", path))).Body)!;
+            node["Spec"]!["Labels"]![SpareManagers.MaintenanceLabel] = "true";
+            var update = new ApiRequest("POST", $"{path}/update?version={node["Version"]!["Index"]}", node["Spec"]!.ToJsonString());
+            if (await _datacenter.Api.SendAsync(update) is { IsSuccess: false } refusal)
+                throw new InvalidOperationException(refusal.Body);
+        }
+        await rotation;
+        if (_cluster.State.Nodes.Values.Any(node => node.Spec.Annotations.Labels.ContainsKey(SpareManagers.MaintenanceLabel)))
+            Violate(Invariant.Matches, "exit 0, but a node is still under maintenance");
+    });
+
+    private SequenceResult Run(Func<Task> commands)
     {
         using var releases = _releases;
         _loop.Start(async () =>
         {
-            await CreateClusterAsync();
-            for (var rotation = 0; rotation < Rotations; rotation++)
-                await RotateAsync();
+            await commands();
             _hasEnded = true;
         });
         if (!_loop.Run(TimeSpan.FromHours(6), () => _hasEnded))
@@ -61,15 +93,14 @@ internal sealed class RotationSequence
         return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--rotation" };
     }
 
-    private async Task CreateClusterAsync()
+    private async Task CreateClusterAsync(int managers, int workers, string? tls = null)
     {
         await _cluster.StartLeaderAsync();
-        var managers = _random.Next(1, 4);
-        _servers = [.. _datacenter.Servers.Take(managers + _random.Next(1, 3))];
+        _servers = [.. _datacenter.Servers.Take(managers + workers)];
         _servers.ForEach(server => server.IsOn = true);
         var hosts = _servers.Select((server, index) => new HostSpec(server.Target, index < managers ? HostRole.Manager : HostRole.Worker));
         File.WriteAllText(_releases.ClusterFile, ClusterFile.Write(new() { Name = "simulation", Hosts = [.. hosts] })
-            + $"wireguard: true\nfirewall: false\ntls: {(_random.Next(2) == 0 ? "all" : "managers")}\n");
+            + $"wireguard: true\nfirewall: false\ntls: {tls ?? (_random.Next(2) == 0 ? "all" : "managers")}\n");
         await SucceedAsync("apply", ApplyAsync);
         var stacks = new PlainStacks(_cluster, _datacenter.Api);
         for (var services = _random.Next(1, 4); services > 0; services--)
