@@ -45,6 +45,7 @@ public static class ReleaseProofs
         history.All.Where(release => release.Writer.Length == 0).Select(release => release.Content).OfType<Deployment>();
 
     /// <summary>Leaves out what those roles may change in a service with host access.</summary>
+    /// <remarks>It must leave out no more than the managers' Claims.RunsTheSame allows, which compares their own form of a spec.</remarks>
     private static JsonNode? WhatRuns(ServiceSpec spec)
     {
         var copy = ServiceSpecs.Copy(spec);

@@ -48,16 +48,18 @@ public sealed class AddressPool(Cluster? cluster)
 
     /// <summary>Names the projects and networks that have the most, as far as the asker's namespace may know them.</summary>
     public string HoldersFor(Annotations asker, IEnumerable<Network> networks) => string.Join(", ", networks
-        .GroupBy(network => HolderOf(asker, network.Spec.Annotations), (name, held) => (Name: name, Taken: TakenBy(held)))
+        .GroupBy(network => HolderOf(asker, "network", network.Spec.Annotations), (name, held) => (Name: name, Taken: TakenBy(held)))
         .Where(holder => holder.Taken > 0)
         .OrderByDescending(holder => holder.Taken).ThenBy(holder => holder.Name, StringComparer.Ordinal).Take(MaxNamedHolders)
         .Select(holder => string.Create(CultureInfo.InvariantCulture, $"{holder.Name} has {100 * holder.Taken / Size:0}%")));
 
     public override string ToString() => string.Join(", ", Prefixes);
 
-    private static string HolderOf(Annotations asker, Annotations network) =>
-        !Control.Names.Sees(asker, network) ? "the rest of the cluster"
-        : network.Namespace != asker.Namespace ? $"namespace {network.Namespace}"
-        : network.Label(Docker.DockerLabels.Stack) is { } project ? $"project {FullName.Short(project)}"
-        : $"network {FullName.Short(network.Name)}";
+    /// <summary>Names whom the addresses of a network or service count for, as far as the asker's namespace may know that.</summary>
+    /// <param name="kind">Network or service, for one that belongs to no project.</param>
+    public static string HolderOf(Annotations asker, string kind, Annotations held) =>
+        !Control.Names.Sees(asker, held) ? "the rest of the cluster"
+        : held.Namespace != asker.Namespace ? $"namespace {held.Namespace}"
+        : Permissions.ProjectLabel.Of(held) is { } project ? $"project {project}"
+        : $"{kind} {FullName.Short(held.Name)}";
 }

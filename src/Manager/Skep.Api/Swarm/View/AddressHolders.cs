@@ -1,5 +1,4 @@
 using Skep.Leader.Allocation;
-using Skep.Leader.Permissions;
 using Skep.View;
 
 namespace Skep.Api.Swarm.View;
@@ -21,12 +20,7 @@ internal static class AddressHolders
     public static IEnumerable<KeyValuePair<string, long>> OfNetwork(ClusterState state, string networkId) => state.Services.Values
         .Where(service => AddressUse.Of(service).Any(use => use.NetworkId == networkId)
             || NetworkKinds.Of(service.Spec).Any(use => use.Target == networkId))
-        .AggregateBy(service => HolderOf(service.Spec.Annotations), 0L, (sum, service) => sum
+        .AggregateBy(service => AddressPool.HolderOf(new(), "service", service.Spec.Annotations), 0L, (sum, service) => sum
             + AddressUse.Of(service).Count(use => use.NetworkId == networkId)
             + state.Tasks.OfService(service.Id).SelectMany(AddressUse.Of).Count(use => use.NetworkId == networkId));
-
-    private static string HolderOf(Wire.Annotations service) =>
-        service.Namespace.Length > 0 ? $"namespace {service.Namespace}"
-        : ProjectLabel.Of(service) is { } project ? $"project {project}"
-        : $"service {service.Name}";
 }

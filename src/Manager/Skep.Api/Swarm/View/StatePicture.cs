@@ -18,6 +18,7 @@ internal sealed class StatePicture : ClusterPicture
     private readonly ConcurrentDictionary<(string Of, bool Faults), TaskRecord[]> _ordered = [];
     private readonly Lazy<NodeRoom> _room;
     private readonly Lazy<TaskUse> _use;
+    private readonly Lazy<FullPool?> _fullPool;
     private readonly Lazy<IReadOnlyList<NodeRow>> _nodes;
     private readonly Lazy<IReadOnlyList<ServiceRow>> _services;
     private readonly Lazy<IReadOnlyList<NetworkRow>> _networks;
@@ -32,6 +33,7 @@ internal sealed class StatePicture : ClusterPicture
         (_state, _status, Time) = (state, status, now);
         _room = new(() => new NodeRoom(state));
         _use = new(() => new TaskUse(state));
+        _fullPool = new(() => AddressHolders.OfPool(state));
         _nodes = new(() => MakeNodes());
         _services = new(() => [.. state.Services.Values.Select(Row).OrderBy(service => service.Name, StringComparer.Ordinal)]);
         _networks = new(() => MakeNetworks());
@@ -179,7 +181,7 @@ internal sealed class StatePicture : ClusterPicture
     protected override IEnumerable<KeyValuePair<string, long>> AddressHoldersOf(string networkId) =>
         AddressHolders.OfNetwork(_state, networkId);
 
-    protected override FullPool? FullPool => AddressHolders.OfPool(_state);
+    protected override FullPool? FullPool => _fullPool.Value;
 
     /// <summary>Rows are made only when they are read. The order stays for all who look at this picture, since people turn many pages of one list.</summary>
     private TaskSet SetOf(string of, IReadOnlyCollection<TaskRecord> all, bool faults)
