@@ -4,17 +4,13 @@ namespace Skep.State;
 public sealed class ServiceTable() : ObjectTable<Wire.Service>(
     service => service.Id, (old, now) => new ServiceChange(old, now), m => m.PutService?.Service, m => m.RemoveService?.Id, r => r.Service, service => new() { Service = service })
 {
-    /// <summary>The key of all volumes whose names have templates.</summary>
-    private const string Template = "{{";
-
-    private readonly IdIndex _idsByVolume = new();
+    private readonly VolumeIndex _idsByVolume = new();
     private readonly Dictionary<string, string> _idsByName = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, TaskSpecRecord> _taskSpecs = [];
 
     /// <summary>The services that may mount a volume. The caller must compare the names.</summary>
-    public IEnumerable<Wire.Service> MayMount(string volume) => KeyOf(volume) is not Template and var key
-        ? _idsByVolume.Of(key).Union(_idsByVolume.Of(Template)).Select(id => this[id])
-        : Values.Where(service => service.Spec.Task?.Container?.Mounts.Count > 0);
+    public IEnumerable<Wire.Service> MayMount(string volume) =>
+        _idsByVolume.MayName(volume)?.Select(id => this[id]) ?? Values.Where(service => service.Spec.Task?.Container?.Mounts.Count > 0);
 
     internal Wire.Service? ByName(string name) => _idsByName.TryGetValue(name, out var id) ? this[id] : null;
 
@@ -42,27 +38,23 @@ public sealed class ServiceTable() : ObjectTable<Wire.Service>(
         {
             _idsByName.Remove(NameOf(old));
             _taskSpecs.Remove(old.Id);
-            foreach (var key in VolumeKeysOf(old))
-                _idsByVolume.Remove(key, old.Id);
+            foreach (var volume in VolumesOf(old))
+                _idsByVolume.Remove(volume, old.Id);
         }
         if (change.New is { } service)
         {
             _idsByName[NameOf(service)] = service.Id;
-            foreach (var key in VolumeKeysOf(service))
-                _idsByVolume.Add(key, service.Id);
+            foreach (var volume in VolumesOf(service))
+                _idsByVolume.Add(volume, service.Id);
         }
         if (((ServiceChange)change).Spec is { } spec)
             Restore(spec);
     }
 
-    private static IEnumerable<string> VolumeKeysOf(Wire.Service service) =>
+    private static IEnumerable<string> VolumesOf(Wire.Service service) =>
         service.Spec.Task?.Container?.Mounts is { Count: > 0 } mounts
-            ? mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume).Select(mount => KeyOf(mount.Source))
+            ? mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume).Select(mount => mount.Source)
             : [];
-
-    /// <summary>The versions of a shipped folder have one key.</summary>
-    private static string KeyOf(string volume) =>
-        volume.Contains(Template, StringComparison.Ordinal) ? Template : volume.Split(".skep-files.")[0];
 
     private static string NameOf(Wire.Service service) => service.Spec.Annotations?.Name ?? "";
 }

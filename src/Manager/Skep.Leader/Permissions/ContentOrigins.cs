@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Skep.Docker;
 using Skep.Docker.Access;
+using Skep.State.Namespaces;
 using Skep.Wire;
 
 namespace Skep.Leader.Permissions;
@@ -32,7 +33,7 @@ public static class ContentOrigins
         var users = (
             from one in added
             where one.Record!.Kind == WriterRecord.Volume
-            from user in before.UsersOf(new(WriterRecords.FullNameOf(one.Record!)))
+            from user in before.UsersOf(new(InnerNames.FullNameOf(one.Record!)))
             where user.Annotations.Name != service && Control.Names.Sees(wanted.Annotations, user.Annotations)
             select user.Annotations.Name).Distinct().Order(StringComparer.Ordinal).ToList();
         var configs = added.Select(one => WriterRecords.ConfigOf(after.State, one.Record!, wanted)).Distinct();
@@ -105,7 +106,7 @@ public static class ContentOrigins
 
     private static string NounOf(WriterRecord record, ServiceSpec user)
     {
-        var name = record.Namespace == user.Annotations.Namespace ? record.Name : WriterRecords.FullNameOf(record);
+        var name = record.Namespace == user.Annotations.Namespace ? record.Name : InnerNames.FullNameOf(record);
         return record.Kind switch
         {
             WriterRecord.Volume => $"the volume {name}",

@@ -35,7 +35,7 @@ internal static class LeaderGuard
             OfVolumes(claims, writer, write, spec) ?? ContentOrigins.RefusalOf(claims, write.Present as ServiceSpec, claims, spec),
         { Wanted: ConfigSpec } when WriterRecord.WriterOf(writer) is not null
             && WriterRecord.Parse(write.Name, write.After!.Labels) is { Kind: WriterRecord.Image } image
-            && WriterRecords.RefusalOfImage(state, writer, WriterRecords.FullNameOf(image)) is { } refusal => refusal,
+            && WriterRecords.RefusalOfImage(state, writer, InnerNames.FullNameOf(image)) is { } refusal => refusal,
         { Present: null } => SharedLimits.RefusalOf(state, writer, write.Wanted),
         _ => SharedLimits.RefusalOf(state, writer, request),
     };

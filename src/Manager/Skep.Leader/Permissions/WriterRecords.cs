@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Leader.Allocation;
+using Skep.State.Namespaces;
 using Skep.Wire;
 
 namespace Skep.Leader.Permissions;
@@ -17,9 +18,8 @@ public static class WriterRecords
     {
         var volumes =
             from use in VolumeName.In(spec)
-            from config in state.Configs.RecordsOf(WriterRecord.Volume)
-            let record = WriterRecord.Parse(config.Name, config.Labels)
-            where record is not null && use.Name.Overlaps(new(FullNameOf(record)))
+            from record in state.Configs.WritersOf(use.Name.Text)
+            where use.Name.Overlaps(new(InnerNames.FullNameOf(record)))
             select (use.Name.Within(spec.Annotations.Namespace).Text, record);
         var networks = NetworkKinds.Of(spec).Select(use => state.Networks.GetValueOrDefault(use.Target)).OfType<Network>()
             .Select(network => Find(state, OfNetwork(network.Spec.Annotations.Name)));
@@ -33,15 +33,6 @@ public static class WriterRecords
         state.Configs.ByName(subject.ConfigName)?.Spec.Annotations is { } config
             ? WriterRecord.Parse(config.Name, config.Labels) ?? subject with { Writer = ContentWriter.Operator }
             : null;
-
-    /// <summary>What the whole cluster calls the record's volume, network or repository.</summary>
-    public static string FullNameOf(WriterRecord record) => record switch
-    {
-        { Namespace: "" } => record.Name,
-        { Kind: WriterRecord.Volume } => FullName.VolumesOf(record.Namespace) + record.Name,
-        { Kind: WriterRecord.Image } => BuiltInRegistry.PrefixOf(record.Namespace) + record.Name,
-        _ => FullName.Of(record.Name, record.Namespace),
-    };
 
     /// <summary>
     /// Names a stored record in an admin's command, for the refusal of a service. A namespace's messages have no full names,

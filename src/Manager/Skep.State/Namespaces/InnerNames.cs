@@ -1,3 +1,5 @@
+using Skep.Docker;
+using Skep.Docker.Access;
 using Skep.Wire;
 
 namespace Skep.State.Namespaces;
@@ -38,6 +40,15 @@ public static class InnerNames
 
     /// <summary>A sentence as a namespace reads it.</summary>
     public static string Narrow(string text, string space) => space.Length == 0 ? text : text.Replace($"@{space}", "", StringComparison.Ordinal);
+
+    /// <summary>What the whole cluster calls the record's volume, network or repository.</summary>
+    public static string FullNameOf(WriterRecord record) => record switch
+    {
+        { Namespace: "" } => record.Name,
+        { Kind: WriterRecord.Volume } => FullName.VolumesOf(record.Namespace) + record.Name,
+        { Kind: WriterRecord.Image } => BuiltInRegistry.PrefixOf(record.Namespace) + record.Name,
+        _ => FullName.Of(record.Name, record.Namespace),
+    };
 
     private static string Full(string name, string space) => FullName.IsIn(name, space) ? name : FullName.Of(name, space);
 

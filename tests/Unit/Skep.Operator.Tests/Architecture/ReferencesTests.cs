@@ -12,7 +12,7 @@ public sealed class ReferencesTests
         ["Skep.Work"] = [],
         ["Skep.Web"] = [],
         ["Skep.Wire"] = [],
-        ["Skep.State"] = ["Skep.Wire", "Skep.Work"],
+        ["Skep.State"] = ["Skep.Docker", "Skep.Wire", "Skep.Work"],
         ["Skep.Raft"] = [],
         ["Skep.Rpc"] = ["Skep.Work"],
         ["Skep.Log"] = ["Skep.Raft", "Skep.Work"],
