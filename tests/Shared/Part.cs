@@ -21,6 +21,7 @@ internal enum Part
     Kernel2, // the registry and namespaces, in a virtual machine
     Kernel3, // the kernel's WireGuard and encrypted overlays, in a virtual machine
     Kernel4, // encrypting a running cluster, in a virtual machine
+    Limited, // what deployers and operators reach through names and shared resources
     Migration, // from stock managers and back
     Operations, // an operator's day, and a cluster's whole life
     Proxy, // the reverse proxy with real programs and under load
