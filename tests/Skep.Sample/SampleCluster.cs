@@ -22,6 +22,12 @@ public sealed partial class SampleCluster : ClusterPicture
     /// <summary>What the last update of any service has changed.</summary>
     public IReadOnlyList<SettingChange> LastChanges { get; set; } = [];
 
+    /// <summary>The environment of services, by name. Those that have an entry share a network.</summary>
+    public Dictionary<string, string[]> Settings { get; } = [];
+
+    protected override IEnumerable<Routes.NetworkUse> NetworkUses => _services.Where(service => Settings.ContainsKey(service.Name))
+        .Select(service => new Routes.NetworkUse(service.Id, service.Name, service.Stack, "back", [service.Name.Split('_')[^1]]));
+
     public override string Version => "1";
 
     public override string Cluster => "wcz1v7rpkt3l";
@@ -124,6 +130,7 @@ public sealed partial class SampleCluster : ClusterPicture
         HasPrevious = true,
         PreviousImage = VersionBefore(_services.Find(service => service.Id == serviceId)!.Image),
         LastChanges = () => LastChanges,
+        Settings = Settings.GetValueOrDefault(_services.Find(service => service.Id == serviceId)!.Name, []),
     };
 
     protected override IReadOnlyList<string> UsersOf(string networkId)

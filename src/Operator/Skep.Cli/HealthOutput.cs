@@ -28,6 +28,8 @@ internal static class HealthOutput
             var (names, more) = (problem.Applications, problem.Applications.Count - MaxApplications);
             if (namesApplications && names.Any(name => !problem.Text.Contains(name, StringComparison.Ordinal)))
                 Console.WriteLine($"  affects {string.Join(", ", names.Take(MaxApplications))}{(more > 0 ? $" and {more} more" : "")}");
+            if (problem.Place is { } place)
+                Console.WriteLine($"  place: {place}");
             if (!problem.Remedy.IsEmpty)
                 Console.WriteLine($"  -> {problem.Remedy}");
         }
@@ -55,6 +57,7 @@ internal static class HealthOutput
             ["kind"] = problem.Subject.Kind.Name(),
             ["name"] = problem.Subject.Name,
             ["text"] = problem.Text,
+            ["place"] = problem.Place is { } place ? new JsonObject { ["step"] = place.Step.Name(), ["name"] = place.Name } : null,
             ["remedy"] = problem.Remedy.Text,
             ["since"] = problem.Since,
             ["log"] = Json.Array(problem.LastWords ?? []),

@@ -18,6 +18,8 @@ internal static class ProjectStatus
     public static async Task ShowAsync(OperationContext context, DockerApi api, string project, bool isJson, CancellationToken cancellation)
     {
         var found = await FindAsync(api, project, cancellation) ?? throw new CommandException($"no such project: {project}. See: docker stack ls");
+        var refined = await StatusOperation.RefineAsync(context, api, found.Problems, cancellation);
+        found = found with { Problems = refined ?? found.Problems };
         found = await new JournalProblems(context, api).AddToAsync(found, cancellation);
         if (isJson)
         {
@@ -34,7 +36,7 @@ internal static class ProjectStatus
         Console.WriteLine();
         HealthOutput.Write(found.Problems, DateTimeOffset.UtcNow);
         HealthOutput.WriteNotes(found.Notes);
-        if (found.Row.Health != Condition.Good)
+        if (found.Row.Health != Condition.Good && refined is null)
         {
             var isAdmin = (await api.PermitAsync(cancellation)).Role == Docker.Access.Role.Admin;
             Console.WriteLine($"To look for a cause on the hosts, {(isAdmin ? "" : "ask an admin to ")}run: skep status");

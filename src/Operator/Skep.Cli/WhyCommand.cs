@@ -4,6 +4,7 @@ using Skep.Client;
 using Skep.Client.View;
 using Skep.Operations.Containers;
 using Skep.Operations.Projects;
+using Skep.Operations.Monitoring;
 using Skep.View;
 using Skep.View.Health;
 
@@ -28,10 +29,15 @@ internal static class WhyCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var reasons = await ExplainAsync(api, new(arguments.Context(), api, new()), arguments.GetValue(service)!, cancellation);
+            var refined = await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation);
             if (arguments.GetValue(json))
-                Console.WriteLine(JsonSerializer.Serialize(reasons, ViewJson.Default.IReadOnlyListProblem));
-            else
-                HealthOutput.Write(reasons, DateTimeOffset.UtcNow);
+            {
+                Console.WriteLine(JsonSerializer.Serialize(refined ?? reasons, ViewJson.Default.IReadOnlyListProblem));
+                return;
+            }
+            HealthOutput.Write(refined ?? reasons, DateTimeOffset.UtcNow);
+            if (refined is null && reasons.Any(reason => reason.Place is not null))
+                Console.Error.WriteLine("To look for a cause on the hosts, an admin with cluster.yaml can run: skep status");
         });
     }
 

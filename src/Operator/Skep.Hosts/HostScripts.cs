@@ -10,7 +10,7 @@ namespace Skep.Hosts;
 /// </summary>
 public enum HostScript
 {
-    InspectFacts, InspectFaults, InspectAll, InspectInstallation,
+    InspectFacts, InspectFaults, InspectAll, InspectInstallation, CollectEvidence,
     TryConnections, CountPackets, FindSharedMounts, FindData,
     InstallEngine, StartEngine, RotateLogs, ServeEngine, HideEngine,
     InstallSkepd, CertifySkepd, ConfigureSkepd, ShowManagers, SocketTakenAt,

@@ -53,7 +53,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
             else if (Key(LinkPrefix) is [var from, var to])
                 links.Add(new(from, to, what, since));
             else if (Key(RequestsPrefix) is [var failing])
-                requests.Add(new(failing, RequestCounts.Parse(what), since) { Traits = new((int)Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1)) });
+                requests.Add(RequestFailure.Parse(failing, what, since, rest));
             else if (Key(RoutePrefix) is [_, _] && Enum.TryParse<FailureEvidence>(rest.FirstOrDefault(), out var evidence))
                 routes.Add(new(name[RoutePrefix.Length..], (int)Number(what), since, evidence));
             else if (Key(PortPrefix) is [var publisher, var published])
@@ -79,7 +79,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
         foreach (var link in Links)
             labels[$"{LinkPrefix}{link.From}:{link.To}"] = $"{link.Cause} {TimeLabel.Write(link.Since)}";
         foreach (var failure in Requests)
-            labels[$"{RequestsPrefix}{failure.Service}"] = $"{failure.Counts} {TimeLabel.Write(failure.Since)} {failure.Traits.Status} {failure.Traits.Source}".TrimEnd();
+            labels[$"{RequestsPrefix}{failure.Service}"] = failure.ToLabel();
         foreach (var route in Routes)
             labels[RoutePrefix + route.Key] = $"{route.Status} {TimeLabel.Write(route.Since)} {route.Evidence}";
         if (Edges is { } edges)
@@ -119,6 +119,9 @@ public sealed record ProbeFailure(string Service, int Port, string Cause, DateTi
 /// <param name="Cause">One of the constants, or the number of a port of that node that should be open.</param>
 public sealed record LinkFailure(string From, string To, string Cause, DateTimeOffset Since)
 {
+    /// <summary>No connection over the overlay network, and none to the ports of the other node.</summary>
+    public const string Hosts = "hosts";
+
     /// <summary>No connection over the overlay network.</summary>
     public const string Overlay = "overlay";
 
@@ -149,6 +152,18 @@ public sealed record RequestFailure(string Service, RequestCounts Counts, DateTi
     public const int MinFailures = 3;
 
     public FailureTraits Traits { get; init; }
+
+    /// <summary>Those with the most failures. Empty before 0.5.0.</summary>
+    public IReadOnlyList<RequestGroup> Groups { get; init; } = [];
+
+    internal static RequestFailure Parse(string service, string counts, DateTimeOffset since, string[] rest) =>
+        new(service, RequestCounts.Parse(counts), since)
+        {
+            Traits = new((int)RouteProbes.Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1) is [_, ..] source ? source : null),
+            Groups = [.. rest.Skip(2).Select(RequestGroup.Parse).OfType<RequestGroup>()],
+        };
+
+    internal string ToLabel() => $"{Counts} {TimeLabel.Write(Since)} {Traits.Status} {Traits.Source} {string.Join(' ', Groups)}".TrimEnd();
 }
 
 /// <summary>What failed requests have in common.</summary>

@@ -27,6 +27,9 @@ public readonly record struct RequestCounts(long Total, long Errors, long Unansw
 {
     public long Failed => Errors + Unanswered + Missing;
 
+    [System.Text.Json.Serialization.JsonIgnore]
+    public double FailedShare => (double)Failed / Math.Max(1, Total);
+
     public static RequestCounts Sum(IEnumerable<RequestCounts> all) => all.Aggregate(default(RequestCounts),
         (sum, one) => new(sum.Total + one.Total, sum.Errors + one.Errors, sum.Unanswered + one.Unanswered, sum.Missing + one.Missing));
 

@@ -75,39 +75,48 @@ public abstract partial class ClusterPicture
         var opening = task.Length > 0 && all.FirstOrDefault() is { } newest ? [ServiceProblems.Standing(service, newest)]
             : UnfinishedJobs.Of(about) is [_, ..] unfinished ? unfinished
             : [standing];
-        return
+        List<Problem> own =
         [
-            .. opening,
             .. paused,
-            .. ServiceProblems.Of(about)
-            .Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),
+            .. ServiceProblems.Of(about).Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),
             .. ServiceProblems.OnSilentNodes(about),
             .. task.Length > 0 ? [] : PlacementOf(serviceId),
-            .. task.Length > 0 ? [] : OutcomesOf(service),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf, AddressHoldersOf)
-            .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
-            .. task.Length > 0 ? []
-                : new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>()
-                    .Concat(Data.Of(serviceId)),
+                .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
         ];
+        var data = new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>().Concat(Data.Of(serviceId));
+        var reported = ReportedFor(service, own).Where(problem => task.Length == 0 || problem.Subject.Id == serviceId);
+        return [.. opening, .. own.Concat(reported).OrderBy(problem => problem.Earlier is not null), .. task.Length > 0 ? [] : data];
     }
 
-    /// <summary>What the report has against its routes and runs, beside the failures of its own tasks.</summary>
-    private IEnumerable<Problem> OutcomesOf(ServiceRow service)
+    /// <summary>What the report has against the service and against those that may depend on it, apart from what is known.</summary>
+    private IEnumerable<Problem> ReportedFor(ServiceRow service, List<Problem> known)
     {
         var subjects = _addresses.Value.Rows.Where(row => row.ServiceId == service.Id).Select(row => row.Address).Append(service.Name).ToHashSet();
-        var conditions = HealthReport.Conditions.Where(condition =>
-            condition.Kind is "route" or "certificate" or "schedule" or "name"
-            && condition.Application == service.Application && subjects.Contains(condition.Subject)).ToList();
-        var ofTasks = HealthReport.Conditions.Where(condition => condition.Kind is "release" or "add-on")
-            .SelectMany(condition => condition.Causes).Where(cause => cause.Subject.Id == service.Id)
-            .ToHashSet(ReferenceEqualityComparer.Instance);
-        var doubts = conditions.Where(condition => condition.State == Condition.Unknown).Select(condition => condition.Evidence)
-            .Except([ServiceProblems.NoTaskYet(service)]);
-        var others = conditions.Select(condition =>
-            condition with { Causes = [.. condition.Causes.Where(cause => !ofTasks.Contains(cause))] });
+        var conditions = HealthReport.Conditions.Where(condition => condition.Application == service.Application).ToList();
+        bool IsOwn(Condition condition) =>
+            condition.Kind is "route" or "port" or "certificate" or "schedule" or "name" && subjects.Contains(condition.Subject);
+        bool Concerns(Condition condition, Problem cause) => !cause.IsAboutData
+            && !known.Exists(problem => (problem.Cause, problem.Subject, problem.Earlier) == (cause.Cause, cause.Subject, null))
+            && (IsOwn(condition) || cause.Subject.Id == service.Id || (cause.Cause == Cause.RequestsFail
+                && ServiceOf(cause) is { } caller && DependenciesOf(caller).Any(other => other.Service.Id == service.Id)));
+        var doubts = conditions.Where(condition => condition.State == Condition.Unknown && IsOwn(condition))
+            .Select(condition => condition.Evidence).Except([ServiceProblems.NoTaskYet(service)]);
+        var others = conditions.Select(condition => condition with { Causes = [.. condition.Causes.Where(cause => Concerns(condition, cause))] });
         return new HealthReport([.. others]).Problems
             .Concat(doubts.Select(doubt => new Problem(Cause.Status, Severity.Unknown, Subject.Of(service), doubt, Remedy.None)));
+
+        ServiceRow? ServiceOf(Problem problem) => Services.FirstOrDefault(one => one.Id == problem.Subject.Id);
+    }
+
+    private IEnumerable<Dependency> DependenciesOf(ServiceRow service)
+    {
+        foreach (var use in Dependencies.Of(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings))
+        {
+            if (Services.FirstOrDefault(other => other.Id == use.ServiceId) is { IsJob: false } other
+                && TasksOfService(other.Id, faults: false).Rows.FirstOrDefault(task => task.IsServing()) is { } running)
+                yield return new(other, running, [use.Service, .. use.Aliases, other.Image.Split('@')[0].Split('/')[^1].Split(':')[0]]);
+        }
     }
 
     /// <summary>What keeps a service's oldest waiting task from each node; empty where it is not known.</summary>
@@ -174,6 +183,7 @@ public abstract partial class ClusterPicture
         Needs = () => NeedsOf(service.Id),
         LostData = () => Data.LostNode(service.Id),
         DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs, Namespace),
+        Dependencies = DependenciesOf(service),
         Nodes = Nodes,
         Services = Services,
         Releases = () => Releases.Of(service.Application),

@@ -21,6 +21,7 @@ internal static class ClusterProblems
         // While nobody leads, nobody knows which of the others answer.
         var absent = managers.Where(manager => manager.Role is ManagerRole.Unreachable or ManagerRole.Unknown).ToList();
         var lost = absent.ConvertAll(manager => manager.Name);
+        var place = Place.On(PathStep.Manager, "skepd", lost);
         var worker = nodes.FirstOrDefault(node => node.Manager == ManagerRole.None && node.TakesTasks());
         var promote = Run.AsAdmin($"docker node promote {worker?.Name ?? "NODE"}");
         var margin = managers.Count - lost.Count - ((managers.Count / 2) + 1);
@@ -31,7 +32,7 @@ internal static class ClusterProblems
                 "This manager reaches no leader, so it cannot change the cluster. Containers on working nodes keep running.",
                 Remedy.Of($"start the managers that are down{(lost.Count > 0 ? $" (check {ServiceProblems.Names(lost)})" : "")}")
                     .Then($"If they run, or are permanently lost, {Run.Doctor} asks each of them, and says what to do"))
-            { Nodes = absent.ConvertAll(manager => manager.NodeId) };
+            { Nodes = absent.ConvertAll(manager => manager.NodeId), Place = place };
         }
         else if (absent is [var first, ..])
         {
@@ -47,7 +48,7 @@ internal static class ClusterProblems
                 Remedy.Of($"{restore}start each unreachable manager")
                     .Then($"If it runs, {Run.Doctor} finds the cause, such as a blocked port 2377 or a wrong route")
                     .Then($"If its host is permanently lost: {replace}"))
-            { Nodes = absent.ConvertAll(manager => manager.NodeId) };
+            { Nodes = absent.ConvertAll(manager => manager.NodeId), Place = place };
         }
         else if (managers.Count == 2)
         {

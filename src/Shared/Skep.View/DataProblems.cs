@@ -142,9 +142,20 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             $"{service.Name} cannot start: its data is on {name}, which is "
             + $"{(node is null ? "no longer in the cluster" : "down")}. "
             + $"{(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "Not all of its data has a backup.")}",
-            node is null ? recover : Remedy.Of($"start {name} again; if it is permanently lost, {recover}"))
-        { LostNode = node?.Name, DataNode = name, Nodes = node is null ? [] : [node.Id] };
+            node is null ? recover : ForSilentNode(name))
+        {
+            LostNode = node?.Name,
+            DataNode = name,
+            Nodes = node is null ? [] : [node.Id],
+            Place = new(PathStep.Engine, name),
+            HasBackup = isSaved,
+        };
     }
+
+    /// <summary>Its containers may still run and take writes, so recovery comes last.</summary>
+    internal static Remedy ForSilentNode(string name) => Remedy
+        .Of($"{name} may still be running: {Run.AsAdmin("skep status")} checks that over SSH. If it is off, start it again")
+        .Then($"Only if it is permanently lost, {Run.AsAdmin($"skep node recover {name}")} restores its backups");
 
     internal static Problem FullDiskOf(NodeRow node, Usage used) => new(Cause.DiskFull, Severity.Warning, Subject.Of(node),
         string.Create(CultureInfo.InvariantCulture,

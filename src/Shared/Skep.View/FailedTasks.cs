@@ -65,6 +65,9 @@ internal static class FailedTasks
         {
             TaskError = group.CommonError,
             Nodes = group.OnlyNode,
+            Place = Place.On(cause.Cause.Step, service.Name, group.OnlyNode.Select(_ => task.Node)),
+            Dependencies = since is not null && (cause.Cause == Cause.Unhealthy || cause.Cause == Cause.NonZeroExit)
+                && RollbackAdvice.ForTasks(about) is null ? about.Dependencies : [],
             LogOf = isRefused || task.ContainerId is null ? null : task.Id,
         };
     }

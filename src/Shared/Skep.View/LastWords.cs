@@ -17,6 +17,9 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     /// <summary>Each costs a question to an engine.</summary>
     private const int AtOnce = 4;
 
+    /// <summary>For so many problems, the logs of the dependencies are read too.</summary>
+    private const int MaxLocated = 5;
+
     /// <summary>What is known of more causes is forgotten.</summary>
     private const int MostCauses = 200;
 
@@ -38,16 +41,24 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
         if (_heard.Count > MostCauses)
             _heard.Clear();
         var end = Task.Delay(patience, time, cancellation);
-        while (!end.IsCompleted && problems.Any(IsNews))
+        var dependencies = problems.Select((problem, index) => index < MaxLocated ? problem.Dependencies.ToList() : []).ToList();
+        List<Problem> all = [.. problems, .. problems.Zip(dependencies).SelectMany(one => one.Second, (one, other) => At(one.First, other))];
+        while (!end.IsCompleted && all.Exists(IsNews))
         {
             if (_listening.IsCompleted)
-                _listening = ListenAsync([.. problems.Where(IsNews)]);
+                _listening = ListenAsync(all.FindAll(IsNews));
             await Task.WhenAny(_listening, end);
         }
-        return [.. problems.Select(problem => problem.LogOf is not null && _heard.TryGetValue(KeyOf(problem), out var heard)
-            ? problem with { LastWords = heard.Lines }
-            : problem)];
+        return [.. problems.Zip(dependencies, (problem, others) => Dependencies.Locate(
+            problem with { LastWords = LinesOf(problem) ?? problem.LastWords }, others.ConvertAll(other => (other, LinesOf(At(problem, other)) ?? []))))];
     }
+
+    /// <summary>Stands for the log of a dependency while the problem lasts.</summary>
+    private static Problem At(Problem problem, Dependency other) =>
+        problem with { LogOf = other.Task.Id, TaskError = other.Service.Id, Place = new(PathStep.Dependency, other.Service.Name) };
+
+    private IReadOnlyList<string>? LinesOf(Problem problem) =>
+        problem.LogOf is not null && _heard.TryGetValue(KeyOf(problem), out var heard) ? heard.Lines : null;
 
     private static (Subject, Cause, string) KeyOf(Problem problem) => (problem.Subject, problem.Cause, problem.TaskError);
 
@@ -59,7 +70,10 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     private Task ListenAsync(IReadOnlyList<Problem> problems) => Parallel.ForEachAsync(problems, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (problem, _) =>
     {
         using var limit = new CancellationTokenSource(Limit, time);
-        var lines = LogExcerpt.Of(problem, await read(problem.LogOf!, limit.Token));
+        var log = await read(problem.LogOf!, limit.Token);
+        var lines = problem is { Place.Step: PathStep.Dependency, TaskError: not "", Since: { } since }
+            ? LogExcerpt.NewErrors(log, since)
+            : LogExcerpt.Of(problem, log);
         var before = _heard.TryGetValue(KeyOf(problem), out var heard) && heard.Since == problem.Since ? heard.Lines : [];
         _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0 ? lines : before);
     });

@@ -9,7 +9,7 @@ public readonly record struct TimedLine(DateTimeOffset At, string Text);
 public static partial class LogExcerpt
 {
     /// <summary>How many lines to choose from.</summary>
-    public const int Tail = 50;
+    public const int Tail = 200;
 
     private const int LastLines = 4;
     private const int EarlierErrors = 2;
@@ -28,10 +28,23 @@ public static partial class LogExcerpt
         var start = problem.Cause == Cause.RequestsFail ? problem.Since - s_window : null;
         var newestFirst = log.Where(line => !(line.At < start)).OrderBy(line => line.At).Reverse().ToList();
         var lines = newestFirst.Where((line, index) => index < LastLines || newestFirst[0].At - line.At <= s_window)
-            .Select(line => LastWords.Plain(line.Text)).DistinctBy(SharedCause.WithoutNumbers).ToList();
+            .Select(line => Shown(line.Text)).DistinctBy(SharedCause.WithoutNumbers).ToList();
         var errors = lines.Skip(LastLines).Where(line => Error().IsMatch(line)).Take(EarlierErrors);
         return [.. lines.Take(LastLines).Concat(errors).Reverse()];
     }
+
+    /// <summary>The last errors since a problem began that the log did not have before, apart from their numbers.</summary>
+    public static IReadOnlyList<string> NewErrors(IEnumerable<TimedLine> log, DateTimeOffset since)
+    {
+        var lines = log.OrderBy(line => line.At).ToLookup(line => line.At >= since - (2 * s_window), line => Shown(line.Text));
+        var known = lines[false].Select(SharedCause.WithoutNumbers);
+        return [.. lines[true].Where(IsError).ExceptBy(known, SharedCause.WithoutNumbers).TakeLast(EarlierErrors)];
+    }
+
+    public static bool IsError(string line) => Error().IsMatch(line) || Failure().IsMatch(line);
+
+    /// <summary>The line without terminal codes, and without what looks like a password or a token.</summary>
+    public static string Shown(string line) => LastWords.Plain(Credential().Replace(line, "${name}***"));
 
     /// <summary>The last lines, after the last errors from before them, which a long stack trace would hide.</summary>
     public static IReadOnlyList<string> WithEarlierErrors(IReadOnlyList<string> log, int count) =>
@@ -41,4 +54,10 @@ public static partial class LogExcerpt
 
     [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Error();
+
+    [GeneratedRegex(@"\b(fail(ed|ure)|denied|refused|too many|cannot|can't|unable to|timed out|bad address|unreachable)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Failure();
+
+    [GeneratedRegex(@"(?<name>://[^/:@\s]*:)[^/@\s]+(?=@)|(?<name>(password|passwd|secret|token|api_?key)=|bearer )[^\s&]+", RegexOptions.IgnoreCase)]
+    private static partial Regex Credential();
 }

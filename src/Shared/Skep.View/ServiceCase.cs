@@ -19,6 +19,9 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>Gets a volume's name in its record. Returns null unless that record is in doubt.</summary>
     public Func<string, Problem?> DoubtOf { get; init; } = _ => null;
 
+    /// <summary>The running services that it may call. They are looked up when they are read.</summary>
+    public IEnumerable<Dependency> Dependencies { get; init; } = [];
+
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
     /// <summary>All services.</summary>

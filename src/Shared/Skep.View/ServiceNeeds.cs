@@ -38,6 +38,9 @@ public sealed record ServiceNeeds
     /// <summary>See <see cref="Docker.ContainerHash"/>. Empty with stock managers, which follow no repository.</summary>
     public string ContainerHash { get; init; } = "";
 
+    /// <summary>Its environment and its command, which name the services that it calls. They may be secret.</summary>
+    public IEnumerable<string> Settings { get; init; } = [];
+
     public IReadOnlyList<string> Constraints { get; init; } = [];
 
     public IReadOnlyList<StoredFile> Files { get; init; } = [];

@@ -136,7 +136,11 @@ public static class ServiceProblems
             ? Remedy.Of($"check the logs: {Run.LastLogs(group.Newest.Id)}")
             : ForStuckTask(group.Newest.Node);
         var remedy = Remedy.If(about.Now - group.Began >= UsualStart, first.Then(rollback));
-        return about.Problem(Cause.SlowStart, $"{who} {group.State.Name()}.{why}", remedy, group.Began) with { Nodes = group.OnlyNode };
+        return about.Problem(Cause.SlowStart, $"{who} {group.State.Name()}.{why}", remedy, group.Began) with
+        {
+            Nodes = group.OnlyNode,
+            Place = Place.On(PathStep.Container, about.Service.Name, group.OnlyNode.Select(_ => group.Newest.Node)),
+        };
     }
 
     internal static Remedy ForStuckTask(string node) => Remedy

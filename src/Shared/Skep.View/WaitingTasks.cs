@@ -84,7 +84,7 @@ internal static class WaitingTasks
 
         // The problem of a lost node also knows the backups, but it finds the node by the service's constraints.
         if (about.LostData() is { } lost && lost.DataNode == host)
-            return lost with { Remedy = $"{lost.Remedy}; {forget}" };
+            return lost.HasBackup ? lost : lost with { Remedy = $"{lost.Remedy}; {forget}" };
 
         Remedy move = $"move the data with {Run.AsAdmin($"skep volume move {volume} NODE")}";
         Remedy recover = $"if {host} is lost for good, {Run.AsAdmin($"skep node recover {host}")} restores its backups";
@@ -94,7 +94,7 @@ internal static class WaitingTasks
         {
             { IsNodeRemoved: true } => $"join {host} to the cluster again, and deploy; {recover}",
             { IsNodeForeign: true } => $"ask an admin to give {host} back to the namespace",
-            _ when obstacles[0].Kind is ObstacleKind.Down or ObstacleKind.NotResponding => $"start {host} again; {recover}",
+            _ when obstacles[0].Kind is ObstacleKind.Down or ObstacleKind.NotResponding => DataProblems.ForSilentNode(host),
             _ when obstacles[0].Kind == ObstacleKind.HostAccess =>
                 FailureCause.ProvideDevices.Then($"If that is not {host}, {move}"),
             _ when obstacles.All(IsSetting) => $"{UpdateNode(host, obstacles)}, or {move}",

@@ -28,4 +28,7 @@ public sealed record ServiceRequests(string Service, RequestCounts Counts, bool 
 {
     /// <summary>Null if none failed.</summary>
     public FailureTraits? Traits { get; init; }
+
+    /// <summary>Those that have failed lately.</summary>
+    public IReadOnlyList<RequestGroup> Groups { get => field ?? []; init; }
 }

@@ -64,11 +64,12 @@ internal sealed class LinkResults
         }
         var isLossy = NoteLosses(edge, peer, report?.LostProbes ?? 0);
         var closed = EdgeReport.Ports.Except(report?.OpenPorts ?? []).Where(port => ShouldBeOpen(edge, peer, port));
+        var reachesNoPort = report?.OpenPorts.Count == 0 && EdgeReport.Ports.All(port => _wasOpenToAny.Contains((peer, port)));
         var cause = report is null ? null
-            : !report.ReachesPeer ? LinkFailure.Overlay
+            : !report.ReachesPeer ? reachesNoPort ? LinkFailure.Hosts : LinkFailure.Overlay
             : isLossy ? LinkFailure.Loss
             : report.LosesLargePackets ? LinkFailure.Mtu
-            : report.OpenPorts.Count == 0 && EdgeReport.Ports.All(port => _wasOpenToAny.Contains((peer, port))) ? LinkFailure.Outbound
+            : reachesNoPort ? LinkFailure.Outbound
             : closed.Select(port => port.ToString(CultureInfo.InvariantCulture)).FirstOrDefault();
         Note(_fromEdge, edge, cause is null ? null : new(edge, peer, cause, now));
     }
@@ -99,7 +100,7 @@ internal sealed class LinkResults
             failures[edge] = failure;
 
         // On a bad link, these alternate.
-        static bool IsOverlay(LinkFailure link) => link.Cause is LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
+        static bool IsOverlay(LinkFailure link) => link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
     }
 
     private void Forget(Dictionary<string, int> running)

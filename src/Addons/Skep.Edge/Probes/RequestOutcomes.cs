@@ -11,7 +11,9 @@ namespace Skep.Edge.Probes;
 internal sealed class RequestOutcomes
 {
     /// <summary>A client that leaves sooner has changed its mind.</summary>
-    private static readonly TimeSpan s_unanswered = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+
+    private static readonly RequestCounts s_passed = new(1, 0, 0), s_error = new(1, 1, 0), s_unanswered = new(1, 0, 1), s_missing = new(1, 0, 0, 1);
 
     private static readonly TimeSpan s_lately = TimeSpan.FromSeconds(15);
 
@@ -33,25 +35,16 @@ internal sealed class RequestOutcomes
         var hasLeft = (!http.Response.HasStarted || (failure is not null && status < StatusCodes.Status300MultipleChoices && IsHeldUp(http)))
             && http.RequestAborted.IsCancellationRequested;
         if (failure is { IsCutOff: true })
-        {
-            counter.Fail(ref counter.Errors, 0, failure);
-        }
+            counter.Add(http, s_error, 0, failure);
         else if (hasLeft)
-        {
-            if (Stopwatch.GetElapsedTime(began) >= s_unanswered)
-                counter.Fail(ref counter.Unanswered, 0, failure);
-            else
-                counter.Pass();
-        }
+            counter.Add(http, Stopwatch.GetElapsedTime(began) >= s_patience ? s_unanswered : s_passed, 0, failure);
         else if (status >= StatusCodes.Status500InternalServerError)
-            counter.Fail(ref counter.Errors, status, failure);
+            counter.Add(http, s_error, status, failure);
         else if (status is < StatusCodes.Status300MultipleChoices or StatusCodes.Status304NotModified
             || (status < StatusCodes.Status400BadRequest && HttpMethods.IsPost(http.Request.Method)))
-            AddFound(http.Request, counter, isGuarded, now);
-        else if (IsLost(http, counter, isGuarded, now))
-            counter.Fail(ref counter.Missing, status, failure);
+            AddFound(http, counter, isGuarded, now);
         else
-            counter.Pass();
+            counter.Add(http, IsLost(http, counter, isGuarded, now) ? s_missing : s_passed, status, failure);
     }
 
     /// <summary>A request that no route takes is a failure of the service that served its page until lately.</summary>
@@ -60,29 +53,20 @@ internal sealed class RequestOutcomes
         if (http.Response.StatusCode != StatusCodes.Status404NotFound || OwnerOf(http.Request) is not { } counter
             || !counter.Pages.Contains(http.Request, Stopwatch.GetElapsedTime(0, began), s_changedRoute))
             return;
-        counter.Fail(ref counter.Missing, StatusCodes.Status404NotFound, null);
+        counter.Add(http, s_missing, StatusCodes.Status404NotFound, null);
     }
 
-    public void AddFailedHandshake(string service)
-    {
-        var counter = _services.GetOrAdd(service, static _ => new());
-        counter.Fail(ref counter.Missing, FailureTraits.FailedHandshake, null);
-    }
+    public void AddFailedHandshake(string service) =>
+        _services.GetOrAdd(service, static _ => new()).Add(null, s_missing, FailureTraits.FailedHandshake, null);
 
     public List<ServiceRequests> Take()
     {
         var taken = new List<ServiceRequests>();
         foreach (var (service, counter) in _services)
         {
-            var (errors, unanswered) = (Interlocked.Exchange(ref counter.Errors, 0), Interlocked.Exchange(ref counter.Unanswered, 0));
-            var missing = Interlocked.Exchange(ref counter.Missing, 0);
-            var total = Interlocked.Exchange(ref counter.Passed, 0) + errors + unanswered + missing;
-            if (total > 0)
+            if (counter.Take(service) is { Counts.Total: > 0 } requests)
             {
-                taken.Add(new(service, new(total, errors, unanswered, missing), Stopwatch.GetElapsedTime(counter.FailedAt) < s_lately)
-                {
-                    Traits = counter.TakeTraits(),
-                });
+                taken.Add(requests);
                 counter.UsedAt = Stopwatch.GetTimestamp();
             }
             else if (Stopwatch.GetElapsedTime(counter.UsedAt) > FoundPages.Period)
@@ -94,15 +78,16 @@ internal sealed class RequestOutcomes
     private ref Counter? OwnerOf(HttpRequest request) =>
         ref _byHost[(uint)request.Headers.Host.ToString().GetHashCode(StringComparison.Ordinal) % _byHost.Length];
 
-    private void AddFound(HttpRequest request, Counter counter, bool isGuarded, TimeSpan now)
+    private void AddFound(HttpContext http, Counter counter, bool isGuarded, TimeSpan now)
     {
+        var request = http.Request;
         if (isGuarded && !counter.HasAdmitted)
             counter.HasAdmitted = true;
         counter.Pages.Add(request, now);
         ref var owner = ref OwnerOf(request);
         if (owner != counter)
             owner = counter;
-        counter.Pass();
+        counter.Add(http, s_passed, 0, null);
     }
 
     /// <summary>Whether the task, and not the client, is why a response is incomplete. One without a length may be a stream.</summary>
@@ -135,38 +120,46 @@ internal sealed class RequestOutcomes
     private sealed class Counter
     {
         public readonly FoundPages Pages = new();
-        public long Passed;
-        public long Errors;
-        public long Unanswered;
-        public long Missing;
-        public long FailedAt;
         public long UsedAt = Stopwatch.GetTimestamp();
 
         /// <summary>Whether a login or an allow list has let a request through.</summary>
         public bool HasAdmitted;
 
+        private readonly FailingGroups _groups = new();
         private readonly Lock _lock = new();
+        private long _passed;
+        private RequestCounts _failed;
+        private long _failedAt;
         private FailureTraits? _traits;
 
-        public void Pass() => Interlocked.Increment(ref Passed);
+        /// <param name="http">Null for a failed handshake.</param>
+        public void Add(HttpContext? http, RequestCounts outcome, int status, TaskFailure? failure)
+        {
+            if (http is not null)
+                _groups.Add(http, outcome);
+            if (outcome.Failed == 0)
+            {
+                Interlocked.Increment(ref _passed);
+                return;
+            }
+            var traits = new FailureTraits(status, failure?.Task.ToString() ?? FailureTraits.Edge);
+            lock (_lock)
+                (_failed, _failedAt, _traits) = (RequestCounts.Sum([_failed, outcome]), Stopwatch.GetTimestamp(), _traits?.Intersect(traits) ?? traits);
+        }
 
-        public FailureTraits? TakeTraits()
+        public ServiceRequests Take(string service)
         {
             lock (_lock)
             {
-                var taken = _traits;
-                _traits = null;
+                var counts = _failed with { Total = _failed.Total + Interlocked.Exchange(ref _passed, 0) };
+                var taken = new ServiceRequests(service, counts, Stopwatch.GetElapsedTime(_failedAt) < s_lately)
+                {
+                    Traits = _traits,
+                    Groups = _groups.Take(),
+                };
+                (_failed, _traits) = (default, null);
                 return taken;
             }
-        }
-
-        public void Fail(ref long count, int status, TaskFailure? failure)
-        {
-            var traits = new FailureTraits(status, failure?.Task.ToString() ?? FailureTraits.Edge);
-            lock (_lock)
-                _traits = _traits?.Intersect(traits) ?? traits;
-            FailedAt = Stopwatch.GetTimestamp();
-            Interlocked.Increment(ref count);
         }
     }
 }

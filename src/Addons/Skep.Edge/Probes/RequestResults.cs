@@ -11,6 +11,9 @@ internal sealed class RequestResults
     /// <summary>Pages are also removed on purpose.</summary>
     private const double MinMissingShare = 0.25;
 
+    /// <summary>The most groups that are stored for a service, of each sort.</summary>
+    private const int MaxGroups = 6;
+
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(16);
 
     /// <summary>For a service with fewer than <see cref="MinRequests"/> in the window.</summary>
@@ -42,7 +45,9 @@ internal sealed class RequestResults
             if (judged is { Total: > 0, Failed: 0 })
                 _doubts.Remove(service.Key);
             _samples.TryAdd(service.Key, []);
-            _samples[service.Key].Insert(0, new(now, all, judged, Common(service.Select(report => report.Traits))));
+            var groups = RequestGroup.Sum(service.Where(report => report.HasFailedLately || report.Counts.Failed == 0)
+                .SelectMany(report => report.Groups)).Where(group => group.Counts.Total > 0);
+            _samples[service.Key].Insert(0, new(now, all, judged, Common(service.Select(report => report.Traits)), [.. groups]));
         }
         foreach (var (service, samples) in _samples)
         {
@@ -59,7 +64,9 @@ internal sealed class RequestResults
             // Scanners break off handshakes too.
             where traits.Status != FailureTraits.FailedHandshake || counts.Failed == counts.Total
             let since = _failures.GetValueOrDefault(service.Key)?.Since ?? now
-            select new RequestFailure(service.Key, counts, since) { Traits = traits })
+            let groups = RequestGroup.Sum(recent.SelectMany(sample => sample.Groups)).Where(one => one.Counts.Failed > 0)
+                .OrderByDescending(one => one.Counts.Failed).GroupBy(one => one.By).SelectMany(sort => sort.Take(MaxGroups))
+            select new RequestFailure(service.Key, counts, since) { Traits = traits, Groups = [.. groups] })
             .ToDictionary(failure => failure.Service);
         foreach (var doubt in _doubts.Values.Where(doubt => _failures.ContainsKey(doubt.Service) || now - doubt.Since >= s_window))
             _doubts.Remove(doubt.Service);
@@ -71,7 +78,7 @@ internal sealed class RequestResults
         if (_failures.Remove(service))
             _doubts[service] = new(service, default, now);
         if (_samples.TryGetValue(service, out var samples))
-            _samples[service] = samples.ConvertAll(sample => sample with { Judged = default, Traits = null });
+            _samples[service] = samples.ConvertAll(sample => sample with { Judged = default, Traits = null, Groups = [] });
     }
 
     private static FailureTraits? Common(IEnumerable<FailureTraits?> all) =>
@@ -91,7 +98,18 @@ internal sealed class RequestResults
     /// <summary>All samples if many of their requests keep failing; otherwise the newest ones, as long as nothing succeeded in them.</summary>
     private static List<Sample> Failing(List<Sample> recent, DateTimeOffset now) =>
         KeepFailing(recent, one => one.Errors + one.Unanswered, MinShare, now) || KeepFailing(recent, one => one.Missing, MinMissingShare, now)
+        || HasFailingGroup(recent, now)
             ? recent : [.. recent.TakeWhile(sample => sample.Judged is { Total: > 0 } counts && counts.Failed == counts.Total)];
+
+    /// <summary>
+    /// Whether most requests of one task, node or kind keep getting errors, however few they are of all. Other failures do not
+    /// count here: a page may be removed on purpose, and clients give up every long poll.
+    /// </summary>
+    private static bool HasFailingGroup(List<Sample> recent, DateTimeOffset now) => recent
+        .SelectMany(sample => sample.Groups, (sample, one) => (one.By, one.Value, Sample: sample with { Judged = one.Counts }))
+        .GroupBy(one => (one.By, one.Value), one => one.Sample)
+        .Any(samples => samples.Sum(one => one.Judged.Errors) >= MinRequests && now - samples.First().At < s_recovery
+            && KeepFailing([.. samples], one => one.Errors, share: 0.5, now));
 
     /// <summary>Whether a notable share of the requests failed, in several rounds and until now.</summary>
     private static bool KeepFailing(List<Sample> recent, Func<RequestCounts, long> failed, double share, DateTimeOffset now) =>
@@ -99,5 +117,5 @@ internal sealed class RequestResults
         && recent.Count(sample => failed(sample.Judged) > 0) > 1
         && recent.Sum(sample => failed(sample.Judged)) >= Math.Max(RequestFailure.MinFailures, share * recent.Sum(sample => sample.Judged.Total));
 
-    private sealed record Sample(DateTimeOffset At, RequestCounts All, RequestCounts Judged, FailureTraits? Traits);
+    private sealed record Sample(DateTimeOffset At, RequestCounts All, RequestCounts Judged, FailureTraits? Traits, List<RequestGroup> Groups);
 }

@@ -33,6 +33,7 @@ internal sealed class TaskForwarder(
             foreach (var task in connections.SilentLast(TaskSession.Order(http, route, await tasks.OfAsync(route))))
             {
                 var address = string.Create(CultureInfo.InvariantCulture, $"{TaskRequests.SchemeOf(route)}://{task}:{route.Port}");
+                http.Features.Set(task); // for FailingGroups
                 var error = await ForwardAsync(http, address, halfClose?.Invoker ?? _invoker, route, target, body, end);
                 if (error != ForwarderError.None || isReported || http.Response.StatusCode >= StatusCodes.Status300MultipleChoices)
                     http.Features.Set(new TaskFailure(task, error == ForwarderError.ResponseBodyDestination && http.Response.ContentLength is not null));

@@ -76,7 +76,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
             case HostScript.InstallEngine:
                 await InstallEngineAsync(arguments[0], isTrial: arguments is [_, not "", ..]);
                 break;
-            case HostScript.StartEngine or HostScript.FindData or HostScript.InspectFaults:
+            case HostScript.StartEngine or HostScript.FindData or HostScript.InspectFaults or HostScript.CollectEvidence:
                 break;
             case HostScript.RaiseNeighbourLimit:
                 host.NeighbourLimit = int.Parse(arguments[0], CultureInfo.InvariantCulture);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Skep.Client.View;
 using Skep.Planning.Nodes;
 using Skep.Stacks.Nodes;
-using Skep.View.Health;
 
 namespace Skep.Hosts.Doctor;
 
@@ -55,7 +54,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
             Unseen = unseen,
         };
-        return seen with { ClosedPorts = await ClosedPortsAsync(seen, unseen, cancellation) };
+        return await MeasureAsync(seen, unseen, cancellation);
     }
 
     /// <exception cref="CommandException">The repair failed. The message says why.</exception>
@@ -122,18 +121,22 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         }
     }
 
-    private async Task<IReadOnlyList<Problem>> ClosedPortsAsync(Examination seen, List<string> unseen, CancellationToken cancellation)
+    /// <summary>Takes the same measurements as skep status.</summary>
+    private async Task<Examination> MeasureAsync(Examination seen, List<string> unseen, CancellationToken cancellation)
     {
         if (spec is null || seen is not { Overview: { } verdict, Cluster: { } cluster })
-            return [];
+            return seen;
         try
         {
-            return await Faults.PublicPorts.FindClosedAsync(Api!, spec, verdict, cluster.Nodes, cluster.Services, cancellation);
+            var search = new Faults.FaultSearch(spec, Api!, verdict, cluster.Nodes, cluster.Services);
+            var closed = await search.TryFromOutsideAsync(cancellation);
+            var reports = await search.MeasureAsync(new(spec, ssh, TimeProvider.System), seen.Reports, closed, cancellation);
+            return seen with { ClosedPorts = closed, Reports = reports, Healthy = search.Healthy };
         }
         catch (CommandException e)
         {
             unseen.Add($"the proxy's ports: {e.Message}");
-            return [];
+            return seen;
         }
     }
 

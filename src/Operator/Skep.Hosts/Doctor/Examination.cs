@@ -75,19 +75,20 @@ public sealed record Examination
     public IReadOnlyList<string> Unseen { get; init; } = [];
 
     /// <summary>The faults of the hosts that answered, and the problems of <see cref="Overview"/> that they do not explain.</summary>
-    public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(
-        Overview,
-        [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? [], Cluster?.DataPort))],
-        Cluster?.Services ?? [],
-        ClosedPorts));
+    public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(Overview, Reports, Cluster?.Services ?? [], ClosedPorts, Healthy));
+
+    /// <summary>One for each of <see cref="Hosts"/>.</summary>
+    public IReadOnlyList<HostReport> Reports
+    {
+        get => field ?? [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? []))];
+        init;
+    }
+
+    public HealthyState? Healthy { get; init; }
 
     /// <summary>The hosts that have a fault with this effect, which other checks need not report again.</summary>
     public IReadOnlySet<SshTarget> Faulty(Effects effect) =>
         Diagnose().Faults.Where(fault => fault.Effects.HasFlag(effect)).Select(fault => fault.Report.Host.Target).ToHashSet();
-
-    /// <summary>The hosts for which the diagnosis does not report this cause already.</summary>
-    public IEnumerable<SeenHost> HostsWithout(Cause cause) => Hosts.ExceptBy(
-        Diagnose().Faults.Where(fault => fault.Problem.Cause == cause).Select(fault => fault.Report.Host.Target), host => host.Target);
 
     /// <summary>The hosts of the cluster's nodes, by the nodes' ids. A stopped engine cannot say which node it is, but the node has a label with the host's name.</summary>
     public IReadOnlyDictionary<string, SeenHost> HostsOfNodes()

@@ -1,5 +1,4 @@
 using System.Net;
-using Skep.View.Health;
 
 namespace Skep.Hosts.Doctor;
 
@@ -12,7 +11,7 @@ internal static class NetworkChecks
     private const double MostTaken = 0.8;
 
     public static IEnumerable<Finding> Bridges(Examination seen) =>
-        from host in seen.HostsWithout(Cause.WrongRoute)
+        from host in seen.Hosts
         where host.Signs.BridgeOverlap is not null
         select new Finding(Severity.Problem, host.Name,
             $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",
@@ -96,7 +95,7 @@ internal static class NetworkChecks
 
     public static IEnumerable<Finding> PacketSizes(Examination seen)
     {
-        var measured = seen.HostsWithout(Cause.MtuTooSmall).Where(host => host.Signs.Mtu is not null);
+        var measured = seen.Hosts.Where(host => host.Signs.Mtu is not null);
         foreach (var hosts in measured.GroupBy(host => host.Signs.Mtu!.Value).OrderBy(hosts => hosts.Key))
         {
             var large = seen.Cluster?.Networks.Where(network => network.Mtu > hosts.Key).ToList() ?? [];

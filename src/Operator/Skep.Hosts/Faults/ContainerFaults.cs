@@ -30,8 +30,6 @@ internal sealed class ContainerFaults(HostReport report, HostContainer container
             { FullMount: { } path } => Suspect(Cause.DiskFull, $"The file system at {path} in the {_which} is full.",
                 Remedy.Of($"{report.Command($"docker exec {ShellWord.Quote(container.Id)} du -xh -d 2 {ShellWord.Quote(path)}")} "
                     + $"shows what fills it").Then($"Enlarge the file system, or free space that the application does not need")),
-            { DeadInterface: { } device } =>
-                Suspect(Cause.ContainerCutOff, $"The network interface {device} of the {_which} is down.", replace),
             _ when LacksNetwork() =>
                 Suspect(Cause.ContainerCutOff, $"The {_which} was disconnected from a network of its service.", replace),
             _ => null,
@@ -72,6 +70,7 @@ internal sealed class ContainerFaults(HostReport report, HostContainer container
                 && problem.Applications.Contains(service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack));
     }
 
-    private HostFault Suspect(Cause cause, string text, Remedy remedy) =>
-        HostFault.Suspected(report, cause, Effects.None, text, remedy) with { Explains = MayCause };
+    private HostFault Suspect(Cause cause, string text, Remedy remedy) => HostFault.Suspected(report, cause, Effects.None, text, remedy)
+        .At(Place.On(service.Spec.Name == Routes.EdgeNames.Edge ? PathStep.Proxy : PathStep.Task, service.Spec.Name, [report.Name])) with
+    { Explains = MayCause };
 }

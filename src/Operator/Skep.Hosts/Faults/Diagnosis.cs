@@ -8,32 +8,6 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 {
     private const int MaxClues = 4;
 
-    /// <summary>What must fail on a problem's nodes to explain it. A crash or an error page is the application's own.</summary>
-    private static readonly Dictionary<Cause, Effects> s_explainedBy = new()
-    {
-        [Cause.ManagerUnreachable] = Effects.Manager,
-        [Cause.NoLeader] = Effects.Manager,
-        [Cause.NodeDown] = Effects.Heartbeats,
-        [Cause.EvictionsPaused] = Effects.Heartbeats,
-        [Cause.DataNodeLost] = Effects.Heartbeats,
-        [Cause.ControllerSilent] = Effects.Manager | Effects.Node,
-        [Cause.ProxyCutOff] = Effects.Overlay,
-        [Cause.OverlayBlocked] = Effects.Overlay,
-        [Cause.MtuTooSmall] = Effects.Overlay,
-        [Cause.PacketLoss] = Effects.Overlay,
-        [Cause.ProxyFrozen] = Effects.Overlay,
-        [Cause.GossipBlocked] = Effects.Traffic,
-        [Cause.AddressLost] = Effects.Traffic,
-        [Cause.ForwardingOff] = Effects.Traffic,
-        [Cause.PortBlocked] = Effects.Ports,
-        [Cause.PortClosed] = Effects.Ports,
-        [Cause.RegistryUnavailable] = Effects.Pulls,
-        [Cause.DiskFull] = Effects.Tasks,
-        [Cause.TaskFailed] = Effects.Tasks,
-        [Cause.SlowStart] = Effects.Tasks,
-        [Cause.RunStuck] = Effects.Tasks,
-    };
-
     /// <summary>Causes before symptoms.</summary>
     public IReadOnlyList<Problem> Problems => [.. Faults.Select(fault => fault.Problem), .. Others];
 
@@ -42,36 +16,42 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     /// <param name="verdict">Null if no manager answers.</param>
     /// <param name="closedPorts">From <see cref="PublicPorts"/>.</param>
+    /// <param name="healthy">Null if no such state is known.</param>
     public static Diagnosis Of(
         Overview? verdict, IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services,
-        params IReadOnlyList<Problem> closedPorts)
+        IReadOnlyList<Problem>? closedPorts = null, HealthyState? healthy = null)
     {
-        List<Problem> problems = [.. verdict?.Problems ?? [], .. closedPorts];
+        var (calls, differences) = (new Calls(hosts, services, healthy), new Differences(hosts, services, healthy));
+        List<Problem> problems = [.. (verdict?.Problems ?? []).Select(calls.Locate), .. closedPorts ?? []];
         var hasLeader = verdict is { IsOutdated: false };
-        var suspects = problems.SelectMany(problem => problem.Nodes).ToHashSet();
-        var peers = hosts.OrderByDescending(host => host.Host.Role == HostRole.Manager || suspects.Contains(host.NodeId ?? ""))
-            .Take(HostInspection.MaxHosts).ToList();
         var containers = hosts.SelectMany(host => ContainerFaults.Of(host, services)).ToList();
-        var faults = hosts.SelectMany(host => HostFaults.Of(host, peers.FindAll(peer => peer.Host != host.Host), services, hasLeader))
+        var faults = hosts.SelectMany(host => HostFaults.Of(host, [.. hosts.Where(peer => peer.Host != host.Host)], hasLeader))
             .Concat(containers.Select(container => container.Fault()).OfType<HostFault>())
             .OrderBy(fault => fault.NeedsSymptom).ToList();
-        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults));
+        var suspects = differences.Suspects(calls.ServicesOf).ToList();
+        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults) ?? suspects.Find(fault => CauseOf(problem, [fault]) is not null));
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
-            || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).ToList();
-        var settings = OddSettings.Of(hosts).OrderByDescending(odd => suspects.Contains(odd.Host.NodeId ?? ""))
-            .Select(odd => odd.Text).ToList();
+            || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).Concat(suspects.Where(symptoms.Contains)).ToList();
         Problem WithClues(Problem problem) => AddClues(problem, containers.SelectMany(one => one.CluesFor(problem))
-            .Concat(ChangesFor(problem, hosts)).Concat(IsNetworkSymptom(problem) ? settings : []));
+            .Concat(differences.CluesFor(problem, calls.ServicesOf(problem), verdict?.Time ?? default)).Concat(ChangesFor(problem, hosts)));
+        var unsure = symptoms[null].Intersect(closedPorts ?? []).Where(port => port.Cause == Cause.PortBlocked).ToList();
         return new(
             [
                 .. shown.Select(fault => Absorb(fault with { Problem = WithClues(fault.Problem) }, [.. symptoms[fault]]))
                     .OrderByDescending(fault => fault.Problem.Severity),
             ],
-            [.. symptoms[null].Except(closedPorts).Select(problem => AddEvidence(WithClues(problem), hosts, shown))])
+            [.. symptoms[null].Except(unsure).Select(problem => AddEvidence(WithClues(problem), hosts, shown))])
         {
-            ClosedPorts = [.. symptoms[null].Intersect(closedPorts).Select(WithClues)],
+            ClosedPorts = [.. unsure.Select(WithClues)],
         };
+    }
+
+    /// <returns>The entry that stands for a problem of the managers; that problem itself if there is none.</returns>
+    public Problem Refine(Problem problem)
+    {
+        bool IsSame(Problem other) => problem.Place is not null && (other.Cause, other.Subject) == (problem.Cause, problem.Subject);
+        return Faults.FirstOrDefault(fault => fault.Symptoms.Any(IsSame))?.Problem ?? Others.FirstOrDefault(IsSame) ?? problem;
     }
 
     public Overview ApplyTo(Overview verdict) => verdict with
@@ -84,11 +64,11 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     /// <summary>The managers may not know that a host's ports fail.</summary>
     private ApplicationRow Doubt(ApplicationRow application) => application is { Health: Condition.Good, Urls: [_, ..] }
-        && Faults.FirstOrDefault(fault => fault.Effects == Effects.Ports) is { } blocked
-            ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Report.Name} may fail." }
+        && Problems.FirstOrDefault(problem => problem is { Place.Step: PathStep.PublicPort or PathStep.Dns, Applications: [] }) is { } blocked
+            ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Place!.Name} may fail." }
             : application;
 
-    private static Effects ExplainedBy(Problem problem) => s_explainedBy.GetValueOrDefault(problem.Cause);
+    private static Effects ExplainedBy(Problem problem) => (Effects)(problem.Place?.Step ?? PathStep.None);
 
     /// <summary>A problem of several nodes is explained only if each of them has a fault.</summary>
     private static HostFault? CauseOf(Problem problem, List<HostFault> faults)
@@ -105,27 +85,31 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     private static IEnumerable<string> ChangesFor(Problem problem, IEnumerable<HostReport> hosts) =>
         from host in hosts
-        where problem.Nodes.Contains(host.NodeId) && (problem.Subject.Kind == SubjectKind.Node || ExplainedBy(problem) != Effects.None)
+        where problem.Nodes.Contains(host.NodeId) && problem.Place?.Step is not (PathStep.Task or PathStep.Dependency)
         let changes = host.State?.Changes
         where changes is not null
         select changes.Describe(host.Name);
 
     /// <summary>Whether it says that connections fail, and not why.</summary>
-    private static bool IsNetworkSymptom(Problem problem) =>
-        problem.Cause == Cause.HostCutOff || (ExplainedBy(problem) & (Effects.Connections | Effects.Pulls)) != Effects.None;
+    private static bool IsNetworkSymptom(Problem problem) => (ExplainedBy(problem) & (Effects.Connections | Effects.Pulls)) != Effects.None;
 
     /// <summary>A symptom stays visible, without its advice.</summary>
     private static HostFault Absorb(HostFault fault, List<Problem> symptoms) => fault with
     {
+        Symptoms = symptoms,
         Problem = fault.Problem with
         {
             Severity = symptoms.Select(symptom => symptom.Severity).Append(fault.Problem.Severity).Max(),
             Text = fault.Problem.Text + string.Concat(symptoms.Select(symptom => $"\n  As a result: {symptom.Summary}")),
             LastWords = symptoms.Select(symptom => symptom.LastWords).FirstOrDefault(lines => lines is [_, ..]),
+            Place = fault.Problem.Place ?? new(symptoms.Min(symptom => StepOf(symptom.Place)), fault.Report.Name),
             Since = symptoms.Min(symptom => symptom.Since),
             Applications = [.. symptoms.SelectMany(symptom => symptom.Applications).Distinct()],
         },
     };
+
+    /// <summary>A setting of a host that makes managers lose each other, or an outside call fail, does so on the way between them.</summary>
+    private static PathStep StepOf(Place? symptom) => symptom?.Step is { } step and < PathStep.Task ? step : PathStep.Link;
 
     /// <summary>A host that answers is not lost, so nobody should replace it or restore its data elsewhere.</summary>
     private static Problem AddEvidence(Problem problem, IReadOnlyList<HostReport> hosts, List<HostFault> faults)
@@ -150,6 +134,7 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         return problem with
         {
             Text = text + string.Concat(unexplained.Select(host => SignsOfLife(host.Name, host.State!))),
+            Place = new(PathStep.Link, string.Join(", ", own.Select(host => host.Name))),
             Remedy = Remedy.Of($"unless it is just starting, check the firewalls and routes between the hosts")
                 .Then($"{Run.Doctor} tests them"),
         };
@@ -157,5 +142,5 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     private static string SignsOfLife(string name, HostState state) =>
         $"\n  SSH works{(state.Engine.State == UnitState.Running ? ", and Docker runs" : "")} on {name}."
-        + state.Engine.Details("Docker Engine", state.Engine.RecentError) + state.Skepd.Details("skepd", state.Skepd.RecentError);
+        + state.Engine.Details("Docker Engine", "") + state.Skepd.Details("skepd", "");
 }

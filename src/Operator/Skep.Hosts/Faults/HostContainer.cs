@@ -17,9 +17,6 @@ public sealed record HostContainer(string Id, string ServiceId)
     /// <summary>Their IDs.</summary>
     public IReadOnlyList<string> Networks { get; init; } = [];
 
-    /// <summary>A network interface that is down or has no carrier.</summary>
-    public string? DeadInterface { get; init; }
-
     /// <summary>The path of a writable mount without free blocks or inodes.</summary>
     public string? FullMount { get; init; }
 
@@ -44,7 +41,6 @@ public sealed record HostContainer(string Id, string ServiceId)
             IsPaused = values["paused"] == "true",
             StoppedProcesses = [.. values.Items("stopped", ',').Select(Number).Where(id => id > 0)],
             Networks = values.Items("networks", ','),
-            DeadInterface = values["down"],
             FullMount = values["full"],
             ReachedProcessLimit = limit > 0 && (Number(values["refused"]) > 0 || Number(values["pids"]) >= limit) ? limit : null,
             MemoryKills = Number(values["kills"]),

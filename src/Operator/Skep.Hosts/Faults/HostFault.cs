@@ -2,26 +2,17 @@ using Skep.View.Health;
 
 namespace Skep.Hosts.Faults;
 
-/// <summary>What a fault of a host makes fail there.</summary>
+/// <summary>The steps that a fault of a host makes fail there, as a set of <see cref="PathStep"/>.</summary>
 [Flags]
 public enum Effects
 {
     None = 0,
-    Manager = 1,
-    Heartbeats = 2,
-
-    /// <summary>Connections between containers on different hosts.</summary>
-    Overlay = 4,
-
-    /// <summary>Published ports.</summary>
-    Ports = 8,
-
-    /// <summary>The start of containers.</summary>
-    Tasks = 16,
-
-    /// <summary>Pulls from the built-in registry.</summary>
-    Pulls = 32,
-
+    Manager = PathStep.Manager,
+    Heartbeats = PathStep.Engine,
+    Overlay = PathStep.Proxy | PathStep.Link | PathStep.Overlay,
+    Ports = PathStep.PublicPort | PathStep.Link,
+    Tasks = PathStep.Container,
+    Pulls = PathStep.Image,
     Traffic = Overlay | Ports,
     Node = Heartbeats | Traffic | Tasks,
 
@@ -41,6 +32,8 @@ public sealed record HostFault(HostReport Report, Problem Problem, Effects Effec
     /// <summary>The problems that it explains, whichever nodes they name.</summary>
     public Predicate<Problem> Explains { get; init; } = _ => false;
 
+    public IReadOnlyList<Problem> Symptoms { get; init; } = [];
+
     public static HostFault Certain(HostReport report, Cause cause, Effects effects, string text, Remedy remedy)
     {
         var severity = (effects & Effects.Node) == Effects.None ? Severity.Warning : Severity.Critical;
@@ -49,6 +42,8 @@ public sealed record HostFault(HostReport Report, Problem Problem, Effects Effec
 
     public static HostFault Suspected(HostReport report, Cause cause, Effects effects, string text, Remedy remedy) =>
         Certain(report, cause, effects, text, remedy) with { NeedsSymptom = true };
+
+    public HostFault At(Place? place) => this with { Problem = Problem with { Place = place } };
 
     /// <summary>A peer that does not answer over SSH has a fault of its own.</summary>
     public bool Affects(string node, Effects effects) =>

@@ -12,21 +12,12 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
     private readonly HostUnit _skepd = report.NeedsSkepd ? state.Skepd : HostUnit.Unknown;
 
     /// <summary>The strongest evidence first.</summary>
-    public static IEnumerable<HostFault> Of(
-        HostReport report, IReadOnlyList<HostReport> peers, IReadOnlyList<Types.Service> services, bool hasLeader)
+    public static IEnumerable<HostFault> Of(HostReport report, IReadOnlyList<HostReport> peers, bool hasLeader)
     {
         if (report.State is not { } state)
             return [];
         var own = new HostFaults(report, state, hasLeader);
-        HostFault?[] faults =
-        [
-            .. own.OfPrograms(),
-            .. new FirewallFaults(report, state.Paths, peers, services).All(),
-            .. new PathFaults(report, state.Paths, peers).All(),
-            own.OfEditedTunnel(peers),
-            own.OfIsolation() ?? own.OfSession(),
-        ];
-        return faults.OfType<HostFault>();
+        return own.OfPrograms().Concat([own.OfEditedTunnel(peers), own.OfSession()]).OfType<HostFault>();
     }
 
     private IEnumerable<HostFault?> OfPrograms()
@@ -57,6 +48,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
                 $"{On("du -xah -t 1M -d 3 /run")} shows what fills it");
         }
         var effects = (hasEngine ? Effects.Node : Effects.None) | (hasLog ? Effects.Manager : Effects.None);
+        var place = new Place(hasEngine ? PathStep.Engine : PathStep.Manager, _name);
         var content = hasEngine && hasLog ? "Docker's data and the Raft log" : hasEngine ? "Docker's data" : "the Raft log";
         var errors = (hasEngine ? Quote("Docker Engine", state.Engine) : "") + (hasLog ? Quote("skepd", _skepd) : "");
         var restart = Remedy.If(hasEngine && state.Engine.State == UnitState.Failed, $"Then {Start("docker", state.Engine)}");
@@ -65,13 +57,13 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         {
             return Fault(Cause.DiskReadOnly, effects, $"{which} is read-only.{errors}",
                 Remedy.Of($"{On("journalctl -k -p warning -n 20")} shows errors of the disk")
-                    .Then($"If it has none, {On($"mount -o remount,rw {ShellWord.Quote(disk.Mount)}")}").Then(restart));
+                    .Then($"If it has none, {On($"mount -o remount,rw {ShellWord.Quote(disk.Mount)}")}").Then(restart)).At(place);
         }
         var usage = On($"du -x{(disk.LacksInodes ? " --inodes -t 1000" : "h -t 1M")} -d 3 {ShellWord.Quote(disk.Mount)}");
         return Fault(Cause.DiskFull, effects, $"{which} is full{(disk.LacksInodes ? ": it has no inodes left" : "")}.{errors}",
             Remedy.Of($"{usage} shows what fills it")
                 .Then($"Free space or enlarge the disk, but delete no {(hasEngine ? "volume" : "file of the Raft log")}")
-                .Then(Remedy.If(hasEngine, $"{On("docker image prune --force")} removes dangling images")).Then(restart));
+                .Then(Remedy.If(hasEngine, $"{On("docker image prune --force")} removes dangling images")).Then(restart)).At(place);
     }
 
     private HostFault? OfTunnel() => state.DeadTunnel is not { } unit ? null : Fault(
@@ -83,27 +75,6 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         Cause.TunnelDown, Effects.Connections, $"The WireGuard configuration of {_name} was edited: {Mesh.Files}.conf.",
         $"{Run.AsAdmin("skep apply")} writes it again") with
     { Peers = peers };
-
-    /// <summary>Without a leader, the other managers may be the ones that are down.</summary>
-    private HostFault? OfIsolation()
-    {
-        if (state.UnreachedManager is not var (address, device) || !hasLeader)
-            return null;
-        var routes = On(device is null ? "ip route" : $"ip route show table all dev {ShellWord.Quote(device)}");
-        var firewalls = Remedy.Of($"{Run.AsAdmin("skep apply")} restores Skep's rules in the hosts' firewalls");
-        var (why, remedy) = (device, report.IsInMesh) switch
-        {
-            (null, _) => ($"It has no route to {address}.", Remedy.Of($"{routes} shows its routes. Restore the missing one")),
-            (not Mesh.Device, true) => ($"Its route to {address} uses {device} instead of the WireGuard tunnel.",
-                Remedy.Of($"{routes} lists the routes of {device}. Delete the routes into the WireGuard subnet, "
-                    + $"also from whatever sets them")),
-            (_, true) => ($"Its WireGuard tunnel is up, so a firewall probably blocks {Mesh.Port}/udp, or 2377/tcp in the tunnel.",
-                firewalls.Then($"If that does not help, allow {Mesh.Port}/udp to and from {_name}, also in the provider's firewall")),
-            _ => ($"It sends packets for {address} to {device}. If that is right, a firewall blocks 2377/tcp.",
-                Remedy.Of($"check its firewall and the provider's").Then($"{Run.Doctor} tests each port")),
-        };
-        return Suspect(Cause.HostCutOff, Effects.Manager | Effects.Node, $"{_name} runs, but reaches no other manager. {why}", remedy);
-    }
 
     /// <summary>The removal of the engine's package takes skepd with it.</summary>
     private HostFault? OfPackages()

@@ -22,10 +22,7 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     /// <summary>Whether skepd should be a manager there.</summary>
     public bool NeedsSkepd { get; init; }
 
-    public bool IsInMesh { get; init; }
-
-    /// <inheritdoc cref="Observation.DataPort"/>
-    public uint DataPort { get; init; } = Observation.DefaultDataPort;
+    public HostEvidence Evidence { get; init; } = HostEvidence.None;
 
     /// <summary>The address with which its node has joined; null if that is not known.</summary>
     public IPAddress? NodeAddress { get; init; }
@@ -35,8 +32,7 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
         [.. new[] { NodeAddress, AddressIn(Host.Address ?? Host.Target.Host) }.OfType<IPAddress>().Distinct()];
 
     /// <param name="nodes">Their labels name their hosts. They are unknown while no manager answers.</param>
-    /// <param name="dataPort">Null or 0 for the default.</param>
-    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes, uint? dataPort)
+    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes)
     {
         var labelled = nodes.Where(node => node.Host == host.Target.ToString()).ToList();
         var id = state?.Certificate?.NodeId ?? labelled.FirstOrDefault()?.Id;
@@ -46,8 +42,6 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
             WasRemoved = state?.Certificate is { } own && own.ClusterId == spec?.ClusterId
                 && labelled.Count == 0 && nodes.Count > 0 && nodes.All(node => node.Id != own.NodeId),
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
-            IsInMesh = spec?.Mesh is not null,
-            DataPort = Observation.DataPortOrDefault(dataPort),
             NodeAddress = AddressIn(nodes.FirstOrDefault(node => node.Id == id)?.Address),
         };
     }

@@ -16,9 +16,6 @@ public sealed record HostDisk(string Mount, long Size, long Free)
     public bool IsFull => LacksInodes || Free < Math.Min(Reserve, Size / 20);
 }
 
-/// <param name="Device">Null if the host has no route to the address.</param>
-public sealed record HostRoute(string Address, string? Device);
-
 /// <summary>Whether the programs, disks and network devices that a node needs work. What a host cannot say is no fault.</summary>
 public sealed record HostState
 {
@@ -49,8 +46,6 @@ public sealed record HostState
     /// <summary>Whether the mesh's configuration is not what skep apply has written.</summary>
     public bool HasEditedTunnel { get; init; }
 
-    public HostPaths Paths { get; init; } = new();
-
     public IReadOnlyList<HostContainer> Containers { get; init; } = [];
 
     /// <summary>Those with images, containers and volumes.</summary>
@@ -73,9 +68,6 @@ public sealed record HostState
 
     public bool LacksBridge { get; init; }
 
-    /// <summary>Null unless it can connect to none of the other managers that its engine knows.</summary>
-    public HostRoute? UnreachedManager { get; init; }
-
     internal static HostState Parse(HostOutput values)
     {
         HostDisk? Disk(string name) => ParseDisk(values[$"{name}.disk"] ?? "");
@@ -91,7 +83,6 @@ public sealed record HostState
             Skepd = ParseUnit(values, "skepd"),
             DeadTunnel = values.Has("tunnel.down") ? ParseUnit(values, "tunnel") : null,
             HasEditedTunnel = values.Has("tunnel.edited"),
-            Paths = HostPaths.Parse(values),
             Containers = [.. values.List("containers").Select(HostContainer.Parse)],
             EngineDisks = [.. new[] { Disk("engine"), Disk("runtime") }.OfType<HostDisk>().DistinctBy(disk => disk.Mount)],
             RunDisk = Disk("run"),
@@ -101,9 +92,6 @@ public sealed record HostState
             LacksForwarding = values.Has("network.forwarding"),
             LacksFirewallRules = values.Has("network.rules"),
             LacksBridge = values.Has("network.bridge"),
-            UnreachedManager = values["network.route"]?.Split(' ') is [var address, .. var device]
-                ? new(address, device.FirstOrDefault())
-                : null,
         };
     }
 
@@ -130,7 +118,6 @@ public sealed record HostState
             IsMasked = Property("LoadState") == "masked",
             IsSuspended = values[$"{name}.process"] == "T",
             Limits = Shorten(values[$"{name}.limits"] ?? ""),
-            RecentError = Shorten(values[$"{name}.recent"] ?? ""),
             Swarm = swarm[0],
         };
     }

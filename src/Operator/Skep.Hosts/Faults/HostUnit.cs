@@ -40,9 +40,6 @@ public sealed record HostUnit(UnitState State, string Error = "")
     /// <summary>The limits on its resources and permissions that an admin has set, such as MemoryMax=20M; empty for none.</summary>
     public string Limits { get; init; } = "";
 
-    /// <summary>The last error in its log, if it runs and that is recent; empty otherwise.</summary>
-    public string RecentError { get; init; } = "";
-
     /// <summary>Its LocalNodeState, such as active or locked; empty if it is not known. <see cref="Error"/> explains "error".</summary>
     public string Swarm { get; init; } = "";
 

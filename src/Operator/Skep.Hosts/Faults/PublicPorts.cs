@@ -4,59 +4,102 @@ using Skep.View.Health;
 
 namespace Skep.Hosts.Faults;
 
+/// <summary>Whether this machine gets an answer from the reverse proxy.</summary>
+/// <param name="NodeId">Null for the hostname of a route, which tests its DNS records.</param>
+public sealed record OutsideProbe(string? NodeId, string Name, string Address, int Port)
+{
+    public bool Works { get; init; }
+
+    public string Key => $"{Name}:{Port}";
+}
+
 /// <summary>
-/// Tries the reverse proxy's ports from this machine. The proxies check each other over the mesh or a private network, and
-/// so miss a rule for the public interface.
+/// Calls the reverse proxy as a client does. The proxies check each other over the mesh or a private network, and so miss DNS
+/// and the public interface.
 /// </summary>
 public static class PublicPorts
 {
+    private const int MaxHostnames = 8;
+
     private static readonly int[] s_ports = [80, 443];
 
     /// <summary>Long enough for one lost packet.</summary>
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>A port may be closed on purpose, or this machine may have moved. So a former success counts no longer than this.</summary>
+    private static readonly TimeSpan s_memory = TimeSpan.FromDays(1);
 
     /// <summary>Skips the nodes that have a problem already.</summary>
-    public static async Task<IReadOnlyList<Problem>> FindClosedAsync(
-        DockerApi api, ClusterSpec spec, Overview verdict, IEnumerable<NodeFacts> nodes, IEnumerable<Types.Service> services,
-        CancellationToken cancellation)
+    /// <param name="isWorthTrying">Gets the key of a hostname.</param>
+    public static async Task<IReadOnlyList<OutsideProbe>> TryAsync(
+        DockerApi api, ClusterSpec spec, Overview verdict, IEnumerable<NodeFacts> nodes, IReadOnlyList<Types.Service> services,
+        Predicate<string> isWorthTrying, CancellationToken cancellation)
     {
         var edge = services.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
-        if (edge is not { ServiceStatus.RunningTasks: > 1 and <= HostInspection.MaxHosts })
+        if (edge is not { ServiceStatus.RunningTasks: > 0 and <= HostInspection.MaxHosts })
             return [];
         var ids = (await api.Tasks.ListAnyAsync(Filter.Service, [edge.ID], cancellation))
             .Where(task => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }).Select(task => task.NodeID)
-            .Except(verdict.Problems.SelectMany(problem => problem.Nodes));
-        var hosts =
+            .Except(verdict.Problems.Where(problem => problem.Subject.Kind != SubjectKind.Service).SelectMany(problem => problem.Nodes));
+        var urls = (verdict.Applications?.Rows ?? []).SelectMany(row => row.Urls)
+            .Select(url => Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri : null).OfType<Uri>()
+            .Where(uri => uri is { Scheme: "http" or "https", HostNameType: UriHostNameType.Dns }).DistinctBy(uri => uri.Host).ToList();
+        var probes = (
             from host in spec.Hosts
             join node in nodes.IntersectBy(ids, node => node.Id) on host.Target.ToString() equals node.Host
-            select (host.Target, Node: node);
-        return Judge(await Task.WhenAll(
-            hosts.SelectMany(_ => s_ports, async (host, port) =>
-                (host.Node.Id, host.Node.Hostname, port, await IsOpenAsync(host.Target.Host, port, cancellation)))));
+            from port in s_ports
+            select new OutsideProbe(node.Id, node.Hostname, host.Target.Host, port))
+            .Concat(urls.Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port)).Where(probe => isWorthTrying(probe.Key)).Take(MaxHostnames));
+        return await Task.WhenAll(probes.Select(async probe => probe with { Works = await WorksAsync(probe, cancellation) }));
     }
 
-    /// <summary>A port that is closed everywhere may be open only to a load balancer.</summary>
-    internal static List<Problem> Judge(IReadOnlyList<(string NodeId, string Name, int Port, bool IsOpen)> probes) =>
-    [
-        .. probes.Where(probe => !probe.IsOpen && probes.Any(other => other.IsOpen && other.Port == probe.Port))
-            .DistinctBy(probe => probe.NodeId)
-            .Select(probe => new Problem(Cause.PortBlocked, Severity.Critical, new(SubjectKind.Link, probe.NodeId, probe.Name),
-                $"Port {probe.Port} of {probe.Name} accepts no connections from this machine, "
-                + "although it does on other nodes.",
-                $"If clients use {probe.Name}, check its firewall and the provider's")),
-    ];
+    /// <summary>A port that is closed everywhere may be open only to a load balancer, unless it has worked before.</summary>
+    /// <returns>Those that have worked before have the cause <see cref="Cause.UnreachableFromOutside"/>.</returns>
+    public static List<Problem> Judge(IReadOnlyList<OutsideProbe> probes, HealthyState? healthy, Overview verdict)
+    {
+        var former = verdict.Time - healthy?.At < s_memory ? healthy!.Items[HealthyState.Outside].Select(item => item.Text).ToList() : [];
+        // A hostname fails with the nodes or the proxy, whatever its records are.
+        var isDnsKnown = !probes.Any(probe => probe is { NodeId: not null, Works: false } && former.Contains(probe.Key))
+            && !verdict.Problems.Any(problem => problem.Subject.Kind != SubjectKind.Service || problem.Place?.Step < PathStep.Task);
+        return
+        [
+            .. from probe in probes.Where(probe => !probe.Works).OrderByDescending(probe => former.Contains(probe.Key))
+               let hasWorked = former.Contains(probe.Key)
+               where probe.NodeId is null ? hasWorked && isDnsKnown
+                   : hasWorked || probes.Any(other => other is { Works: true, NodeId: not null } && other.Port == probe.Port)
+               let although = hasWorked ? $"it did {ServiceProblems.Ago(verdict.Time - healthy!.At)} ago" : "it does on other nodes"
+               group (probe.NodeId is null
+                   ? new Problem(Cause.UnreachableFromOutside, Severity.Critical, Subject.Proxy,
+                       $"{probe.Name} does not reach the proxy from this machine, although {although}.",
+                       $"check that its DNS records name the proxy's nodes, and any load balancer in front of them")
+                   { Place = new(PathStep.Dns, probe.Name) }
+                   : new Problem(hasWorked ? Cause.UnreachableFromOutside : Cause.PortBlocked, Severity.Critical,
+                       new(SubjectKind.Link, probe.NodeId, probe.Name),
+                       $"Port {probe.Port} of {probe.Name} does not reach the proxy from this machine, although {although}.",
+                       $"If clients use {probe.Name}, check its firewall and the provider's")) by probe.Name into same
+               select same.First(),
+        ];
+    }
 
-    private static async Task<bool> IsOpenAsync(string host, int port, CancellationToken cancellation)
+    /// <summary>Only port 80 gets a request, because a handshake needs a hostname with a certificate.</summary>
+    private static async Task<bool> WorksAsync(OutsideProbe probe, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_timeout);
+        limit.CancelAfter(s_connectTimeout);
         using var client = new TcpClient();
         try
         {
-            await client.ConnectAsync(host, port, limit.Token);
-            return true;
+            await client.ConnectAsync(probe.Address, probe.Port, limit.Token);
+            if (probe.Port != 80 || probe.NodeId is null)
+                return true;
+            limit.CancelAfter(2 * s_connectTimeout);
+            await client.GetStream().WriteAsync("GET /.well-known/skep-health HTTP/1.0\r\n\r\n"u8.ToArray(), limit.Token);
+            var start = new byte["HTTP/1.1 200".Length];
+            await client.GetStream().ReadExactlyAsync(start, limit.Token);
+            // A proxy that shuts down says 503.
+            return start.AsSpan().EndsWith(" 200"u8) || start.AsSpan().EndsWith(" 503"u8);
         }
-        catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+        catch (Exception e) when (e is SocketException or IOException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return false;
         }

@@ -5,9 +5,11 @@
 
 inspect_all() {
     echo "begin=$(date +%s.%N)"
+    faults=$(inspect_faults); echo "$faults"
+    # Each further question to a hung engine would take ten seconds.
+    case $faults in *engine.hung=* | *runtime.hung=*) ask() { :; }; ask_engine() { :; } ;; esac
     inspect_facts
     inspect_signs 2>/dev/null
-    inspect_state
     count_packets
     echo "end=$(date +%s.%N)"
 }

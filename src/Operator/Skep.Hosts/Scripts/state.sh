@@ -2,15 +2,13 @@
 # The inspection's sections that find the faults of a host. They change nothing.
 . ./facts.sh
 
-inspect_faults() { inspect_host_firewall; inspect_state; }
-
 # Prints the lines of its input for HostOutput.List.
 list() { awk -v key="$1" 'NR < 1000 { printf "%s.%03d=%s\n", key, NR, substr($0, 1, 1000) }'; }
 
 # The section that HostState reads. It waits for one hung program at most. It asks only running programs, because asking
 # starts Docker.
-inspect_state() (
-    hung='' manager=''
+inspect_faults() (
+    hung=''
     root=$(setting data-root $daemon_json /var/lib/docker)
     data=$(setting data-dir /etc/skep/skepd.json /var/lib/skep)
     flags=$(systemctl show -p ExecStart --value docker; cat $daemon_json)
@@ -19,8 +17,6 @@ inspect_state() (
         swarm engine $socket
         root=$(info $socket '{{.DockerRootDir}}' | grep ^/ || echo "$root")
         task_containers | list containers
-        ! has bash || manager=$(cut_off)
-        [ -z "$manager" ] || echo "network.route=$manager $(ip -o route get "$manager" | sed -n 's/.* dev \([^ ]*\).*/\1/p')"
         if timeout 3 $docker network inspect docker_gwbridge >/dev/null; then
             ip -o -4 address show dev docker_gwbridge up | grep -q inet || echo "network.bridge=down"
             echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' ||
@@ -42,7 +38,6 @@ inspect_state() (
     disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
     [ "$root" -ef /var/lib/docker ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
     ! pidof dockerd >/dev/null || [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
-    inspect_paths
     unit skepd skepd && answers skepd skepd docker -H unix:///run/skep.sock version && swarm skepd /run/skep.sock
     tunnel_works() { ip -o -4 address show dev skep0 up | grep -q inet && timeout 3 wg show skep0 public-key; }
     if [ -s $wireguard.conf ] && ! tunnel_works >/dev/null; then
@@ -53,7 +48,7 @@ inspect_state() (
 ) 2>/dev/null
 
 properties() { systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainCode,StatusErrno "$1" | tr '\n' ' '; }
-journal() { timeout 3 journalctl -q --no-pager -o cat -b -n 100 "_SYSTEMD_UNIT=$1.service" $2; }
+journal() { timeout 3 journalctl -q --no-pager -o cat -b -n 100 "_SYSTEMD_UNIT=$1.service"; }
 info() { timeout 3 docker -H "unix://$1" info --format "$2"; }
 swarm() { echo "$1.swarm=$(info "$2" '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' | head -n 1)"; }
 
@@ -67,10 +62,7 @@ unit() {
     echo "$1.unit=$state"
     limits=$(grep -hE "^($limits)" /etc/systemd/system*/"$2".service.d/*.conf /run/systemd/system*/"$2".service.d/*.conf)
     echo "$1.limits="$limits
-    case $state in *ActiveState=active*)
-        echo "$1.recent=$(journal "$2" --since=-1min | grep -E 'level=error| ERR ' | grep -vE 'Handler for|resolver' | tail -n 1)"
-        return 0 ;;
-    esac
+    case $state in *ActiveState=active*) return 0 ;; esac
     program=$(systemctl show -p ExecStart --value "$2" | sed -nE 's/^. path=([^ ]*(skepd|dockerd|containerd)) .*/\1/p')
     [ -z "$program" ] || { timeout 3 "$program" --version; [ $? != 124 ] || echo slow; } | grep -q . || echo "$1.broken=$program"
     case $state in *ExecMainCode=1*) ;; *) return 1 ;; esac
@@ -90,15 +82,6 @@ answers() {
     echo "$name.error=$(journal "$service" | tail -n 1)"
     echo "$name.process=$(cut -d' ' -f3 "/proc/$(systemctl show -p MainPID --value "$service")/stat")"
     return 1
-}
-
-cut_off() {
-    own=" $(ip -o address show | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')"
-    for manager in $(info $socket '{{range .Swarm.RemoteManagers}}{{.Addr}} {{end}}'); do
-        address=$(echo "${manager%:*}" | tr -d '[]')
-        case $own in *" $address "*) continue ;; esac
-        { timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "${manager##*:}" && echo reached || echo "$address"; } &
-    done | { others=$(cat); echo "$others" | grep -q reached || echo "$others" | head -n 1; }
 }
 
 disk() {
@@ -125,13 +108,11 @@ task_containers() {
     timeout 3 $docker ps -q --filter label=com.docker.swarm.task | head -n 100 |
         timeout 3 xargs -r $docker container inspect --format "$format" |
     while read -r pid mounts facts && [ "$(date +%s)" -lt $end ]; do
-        # The container's interfaces without a carrier.
-        down=$(nsenter -t "$pid" -n ip -o link | sed -n '/LOWER_UP/!s/^[0-9]*: \(eth[0-9]*\)@.*/\1/p')
         # Its first mount without free blocks or inodes.
         full=$([ "$mounts" != , ] && cd "/proc/$pid/root" && echo "$mounts" | tr , '\n' | sed -n 's|%2F|/|g; s|^/|./|p' |
             timeout -s KILL 1 xargs -d '\n' stat -f -c '%b %a %c %d %n' |
             awk '($1 && $2 < 16 && $2 < $1 / 20) || ($3 && !$4) { print substr($5, 2); exit }')
-        echo "$facts $(resources "$pid") full=$full" down=$down
+        echo "$facts $(resources "$pid") full=$full"
     done
 }
 
@@ -161,44 +142,4 @@ resources() {
             cpu = file("cpu", "stat")
             printf "periods=%s throttled=%s", value(cpu, "nr_periods"), value(cpu, "nr_throttled")
         }' "/proc/$1/cgroup"
-}
-
-# For HostPaths.
-inspect_paths() {
-    devices | list devices
-    ip -4 route show | list routes
-    ip -4 neighbour show | list neighbours
-    ip -o link show | sed -nE '/ master /d; s/^[0-9]+: (veth[0-9a-f]{7})@.* link-netns.*/\1/p' | list detached
-    tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
-    echo "policy.output=$(iptables -w 2 -S OUTPUT | sed -n 's/^-P OUTPUT //p')"
-    # The rules that decide, without the chains of Docker, and the bans of fail2ban that hit nothing.
-    timeout 3 iptables-save -c | awk '/^\*/ { table = substr($0, 2) }
-        $3 ~ /^f2b-/ && ($1 == "[0:0]" || bans++ > 200) { next }
-        /-j (ACCEPT|RETURN|DROP|REJECT|REDIRECT|DNAT|DOCKER-USER)/ && ($3 == "DOCKER-USER" || $3 !~ /^DOCKER/) {
-            print table, $0 }' | list iptables
-    timeout 3 nft -a -t list ruleset | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-        table !~ /^ip6? (filter|nat|raw|mangle|docker.*)$/ && /(accept|return|drop|reject|redirect|dnat) .*# handle/ {
-            $1 = $1; print table, chain, $0 }' | list nftables
-    network_settings | list settings
-}
-
-# Prints NAME=VALUE for OddSettings: settings that can cut a host off, and do not depend on its hardware or its addresses.
-network_settings() {
-    show() { value=$(sed '$!s/$/;/' | grep . || echo none); echo "$1="$value; }
-    grep -H . /proc/sys/net/core/somaxconn /proc/sys/net/ipv4/ip_default_ttl /proc/sys/net/ipv4/ip_local_port_range \
-        /proc/sys/net/ipv4/conf/[!v]*/forwarding /proc/sys/net/ipv4/conf/[!v]*/arp_ignore |
-        sed 's|/proc/sys/|sysctl |; s|/|.|g; s|:|=|; s|\t| |'
-    ip -4 rule show | grep -vE 'from all lookup (local|main|default) *$' | show 'routing rules (ip rule)'
-    ip -4 route show default | sed 's/.*/present/; q' | show 'default route (ip route)'
-    ip -4 neighbour show nud permanent | show 'static ARP entries (ip neighbour)'
-    ip -o link show lo | sed 's/.*,UP.*/up/; t; s/.*/down/' | show 'loopback interface (ip link)'
-    tc qdisc show | awk '$2 == "ingress" || $2 == "clsact" { print $5 }' | show 'interfaces with traffic filters (tc filter)'
-    iptables -w 2 -t nat -S POSTROUTING | grep -c 'docker_gwbridge.*MASQUERADE' | show 'MASQUERADE rules for docker_gwbridge'
-    ! iptables -w 2 -t nat -S DOCKER | grep -q DNAT ||
-        iptables -w 2 -S DOCKER | sed -n '/ACCEPT/{ s/.*/present/p; q; }' | show 'rules for published ports (iptables -S DOCKER)'
-    iptables --version | grep -oE 'legacy|nf_tables' | show 'backend of iptables'
-    iptables-legacy-save | grep -E -m 1 'DROP|REJECT' | sed 's/ \[.*//' | show 'first blocking rule of iptables-legacy'
-    ip xfrm policy | grep -c 'action block' | show 'blocking IPsec policies (ip xfrm policy)'
-    cat /proc/sys/net/netfilter/nf_conntrack_count /proc/sys/net/netfilter/nf_conntrack_max | xargs |
-        awk '{ print ($1 > 0.95 * $2 ? "full" : "not full") }' | show 'connection tracking table (nf_conntrack_max)'
 }

@@ -33,8 +33,8 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
 
     public IReadOnlyList<ErrandStatus> Errands => errands;
 
-    /// <summary>That of VXLAN; 0 for the default.</summary>
-    public uint DataPort { get; init; }
+    /// <summary>Null unless the hosts were asked.</summary>
+    internal Hosts.Faults.Diagnosis? Diagnosis { get; set; }
 
     public bool IsPaused { get; init; }
 
@@ -100,7 +100,6 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
             IsDrill = swarm.Spec.Labels?.GetValueOrDefault(Docker.VolumeLabels.Recovery) == Docker.VolumeLabels.Drill,
             Followed = await FollowedRepositories.ObserveAsync(api, services, cancellation),
             HasStockManagers = !await api.IsSkepAsync(cancellation),
-            DataPort = swarm.DataPathPort,
             IsPaused = ClusterSettings.ArePaused(swarm),
         };
     }

@@ -29,8 +29,22 @@ public static class StatusOperation
     {
         var result = await DiagnoseAsync(context, api, cancellation);
         if (result is StatusResult.Current { Status: { Overview: { } verdict } status })
+        {
+            verdict = verdict with { Problems = await RecentRequests.AddToAsync(api, verdict.Problems, cancellation) };
             status.Overview = await new JournalProblems(context, api).AddToAsync(verdict, status.ServiceObjects, cancellation);
+        }
         return result;
+    }
+
+    /// <summary>Gives some problems the place and the cause that skep status finds for them.</summary>
+    /// <returns>Null if the hosts cannot be asked.</returns>
+    public static async Task<IReadOnlyList<Problem>?> RefineAsync(
+        OperationContext context, DockerApi api, IReadOnlyList<Problem> problems, CancellationToken cancellation)
+    {
+        if (!problems.Any(problem => problem.Place is not null) || context.DockerContexts is null || RememberedFile.Find(TextWriter.Null) is null
+            || await DiagnoseAsync(context, api, cancellation) is not StatusResult.Current { Status.Diagnosis: { } diagnosis })
+            return null;
+        return await RecentRequests.AddToAsync(api, [.. problems.Select(diagnosis.Refine).Distinct()], cancellation);
     }
 
     private static async Task<StatusResult> DiagnoseAsync(OperationContext context, DockerApi api, CancellationToken cancellation)
@@ -41,21 +55,38 @@ public static class StatusOperation
         // A namespace sees only some of the nodes.
         if (result is StatusResult.Current && await api.NamespaceAsync(cancellation) is [_, ..])
             return result;
-        var closed = result is StatusResult.Current { Status: { Overview: { } verdict } status }
-            ? await PublicPorts.FindClosedAsync(
-                api, spec, verdict, status.Nodes.Select(NodeFacts.From), status.ServiceObjects, cancellation)
-            : [];
-        if (closed.Count == 0 && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
-            && nodes.Count >= spec.Hosts.Count)
+        var search = SearchOf(spec, api, result);
+        var closed = search is null ? [] : await search.TryFromOutsideAsync(cancellation);
+        var isWell = closed.Count == 0 && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
+            && nodes.Count >= spec.Hosts.Count;
+        if (isWell && search?.ShouldRemember != true)
             return result;
         using var hosts = await OpenHostsAsync(context, spec, file, cancellation);
         if (hosts is null)
             return result;
-        var explaining = ExplainAsync(context, hosts, result, closed, cancellation);
-        if (await Task.WhenAny(explaining, Task.Delay(s_progressAfter, context.Clock, cancellation)) != explaining)
-            context.Errors.WriteLine("Looking for the cause on the hosts, over SSH");
+        var inspection = new HostInspection(hosts.Spec, hosts.Ssh, context.Clock);
+        if (isWell)
+        {
+            await WithProgressAsync(context, search!.RememberAsync(inspection, cancellation),
+                "Recording the hosts' settings, for a comparison after a fault", cancellation);
+            return result;
+        }
+        var explaining = ExplainAsync(context, hosts, inspection, search, result, closed, cancellation);
+        await WithProgressAsync(context, explaining, "Looking for the cause on the hosts, over SSH", cancellation);
         return await explaining;
     }
+
+    private static async Task WithProgressAsync(OperationContext context, Task work, string text, CancellationToken cancellation)
+    {
+        if (await Task.WhenAny(work, Task.Delay(s_progressAfter, context.Clock, cancellation)) != work)
+            context.Errors.WriteLine(text);
+        await work;
+    }
+
+    private static FaultSearch? SearchOf(ClusterSpec spec, DockerApi api, StatusResult result) =>
+        result is StatusResult.Current { Status: { Overview: { } verdict } status }
+            ? new(spec, api, verdict, [.. status.Nodes.Select(NodeFacts.From)], status.ServiceObjects)
+            : null;
 
     private static Overview? VerdictOf(StatusResult result) =>
         (result as StatusResult.Current)?.Status.Overview ?? (result as StatusResult.Unavailable)?.LastKnown;
@@ -126,9 +157,9 @@ public static class StatusOperation
     }
 
     private static async Task<StatusResult> ExplainAsync(
-        OperationContext context, ClusterHosts hosts, StatusResult result, IReadOnlyList<Problem> closed, CancellationToken cancellation)
+        OperationContext context, ClusterHosts hosts, HostInspection inspection, FaultSearch? search, StatusResult result,
+        IReadOnlyList<Problem> closed, CancellationToken cancellation)
     {
-        var inspection = new HostInspection(hosts.Spec, hosts.Ssh, context.Clock);
         if (result is StatusResult.Unavailable own)
         {
             if (await inspection.FindLeaderAsync(cancellation) is { } manager)
@@ -136,6 +167,7 @@ public static class StatusOperation
                 context.Errors.WriteLine($"note: your manager cannot report the cluster's state. Asking {manager}");
                 using var other = hosts.Ssh.Connect(manager, hosts.Spec.ManagerSocket);
                 result = await ReadAsync(other, cancellation);
+                search = SearchOf(hosts.Spec, other, result);
             }
             else
             {
@@ -149,12 +181,14 @@ public static class StatusOperation
         var verdict = VerdictOf(result);
         var status = (result as StatusResult.Current)?.Status;
         var reports = await inspection.ReportsAsync(
-            [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.DataPort, cancellation);
-        var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed);
+            [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
+        reports = search is not null ? await search.MeasureAsync(inspection, reports, closed, cancellation)
+            : await inspection.MeasureAsync(reports, Diagnosis.Of(verdict, reports, []).Others, [], null, () => Task.CompletedTask, cancellation);
+        var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed, search?.Healthy);
         foreach (var port in diagnosis.ClosedPorts)
             context.Warn($"{port.Text} {port.Remedy}");
         if (status?.Overview is { } overview)
-            status.Overview = diagnosis.ApplyTo(overview);
+            (status.Overview, status.Diagnosis) = (diagnosis.ApplyTo(overview), diagnosis);
         return result is StatusResult.Unavailable unavailable ? unavailable with { Problems = diagnosis.Problems } : result;
     }
 }

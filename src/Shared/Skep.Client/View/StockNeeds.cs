@@ -16,6 +16,7 @@ internal static class StockNeeds
             Memory = task.Resources?.Reservations?.MemoryBytes ?? 0,
             MemoryLimit = task.Resources?.Limits?.MemoryBytes ?? 0,
             HealthCheck = string.Join(' ', container?.Healthcheck?.Test?.Skip(1) ?? []),
+            Settings = [.. container?.Env ?? [], .. container?.Command ?? [], .. container?.Args ?? []],
             Constraints = task.Placement?.Constraints ?? [],
             PreviousImage = service.PreviousSpec?.TaskTemplate.ContainerSpec?.Image.Split('@')[0] ?? "",
             AddedLabels = (service.Spec.Labels ?? []).Keys.Except((service.PreviousSpec?.Labels ?? []).Keys),

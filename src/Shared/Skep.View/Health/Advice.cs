@@ -10,6 +10,9 @@ public static class Advice
 
     private static Problem For(Permit reader, Problem problem)
     {
+        // A deployer may read only the logs of its own services.
+        if (reader.Project.Length > 0)
+            problem = problem with { Dependencies = problem.Dependencies.Where(other => other.Service.Stack == reader.Project) };
         if (problem.Remedy.IsEmpty || reader.Role >= problem.RequiredRole)
             return problem;
         var who = problem.RequiredRole switch

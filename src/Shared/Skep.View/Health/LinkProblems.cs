@@ -25,7 +25,7 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
             facts.Now - link.Since >= ProxyConditions.Grace && IsReady(link.From) && IsReady(link.To)).ToList();
         var problems = new List<Problem?>();
         Blame(link => link.Cause == LinkFailure.Loss, OfLoss);
-        Blame(link => link.Cause is LinkFailure.Overlay or LinkFailure.Mtu, OfOverlay);
+        Blame(link => link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Mtu, OfOverlay);
         // If several edges reach no port of one node, it is not they who are cut off.
         foreach (var links in open.Where(link => link.Cause == LinkFailure.Outbound).GroupBy(link => link.To)
             .Where(to => to.Count() > 1).Take(MaxNodes).ToList())
@@ -128,6 +128,8 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
         new(cause, severity, new(SubjectKind.Link, node, NameOf(node)), text, remedy, links.Min(link => link.Since))
         {
             Peer = OtherEnds(node, links) is [var only] ? only : null,
+            Place = new(links.Exists(link => link.Cause == LinkFailure.Hosts) ? PathStep.Link : cause.Step,
+                cause.Step is PathStep.Link or PathStep.Overlay ? $"{NameOf(node)}, with {PeersOf(node, links)}" : NameOf(node)),
         };
 
     private static List<string> OtherEnds(string node, List<LinkFailure> links) =>

@@ -49,6 +49,7 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
             : Remedy.Of($"on {task.Node}, {LinkProblems.Firewall}").Then($"If it hangs instead, {advice.Replace}");
         var problem = new Problem(Cause.PortClosed, Severity.Critical, Subject.Of(service),
             isRefused ? text + advice.Update() : text, remedy, failure.Since);
-        return With([problem with { LogOf = task.Id, Nodes = isRefused ? [] : [node] }], null);
+        var place = Place.On(isRefused ? PathStep.Task : PathStep.PublicPort, service.Name, [task.Node]);
+        return With([problem with { LogOf = task.Id, Nodes = isRefused ? [] : [node], Place = place }], null);
     }
 }

@@ -23,6 +23,17 @@ public enum Severity
 public sealed record Problem(
     Cause Cause, Severity Severity, Subject Subject, string Text, Remedy Remedy, DateTimeOffset? Since = null)
 {
+    /// <summary>Null if it makes neither requests nor tasks fail.</summary>
+    public Place? Place
+    {
+        get => Severity == Severity.Good ? null
+            : field ?? (Cause.Step == PathStep.None ? null : new(Cause.Step, Subject.Name.Length > 0 ? Subject.Name : "nodes"));
+        init;
+    }
+
+    /// <summary>The services whose logs may show that the place is there. They are looked up when they are read.</summary>
+    public IEnumerable<Dependency> Dependencies { get; init; } = [];
+
     /// <summary>The ID of the task whose log explains it; null for none.</summary>
     public string? LogOf { get; init; }
 
@@ -56,6 +67,9 @@ public sealed record Problem(
 
     /// <summary>The name of the node with the service's data, if that is down or was removed.</summary>
     public string? DataNode { get; init; }
+
+    /// <summary>Whether all data on <see cref="DataNode"/> has a backup.</summary>
+    public bool HasBackup { get; init; }
 
     /// <summary>Null unless others may have the same root cause, such as a CA or a storage that is unreachable.</summary>
     public SharedCause? Shared { get; init; }

@@ -16,7 +16,10 @@ public sealed record ProblemJson(
     string? Cause,
     IReadOnlyList<RemedyStepJson>? Steps,
     IReadOnlyList<string>? Nodes,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Peer);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Peer,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] PlaceJson? Place);
+
+public sealed record PlaceJson(string Step, string Name, IReadOnlyList<string> Path);
 
 public sealed record RemedyStepJson(string Text, IReadOnlyList<RemedyCommandJson> Commands);
 
@@ -51,6 +54,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
             IsAboutData = json.IsAboutData,
             Nodes = json.Nodes ?? [],
             Peer = json.Peer,
+            Place = json.Place is { } place ? new(HealthNames.Parse(place.Step, PathStep.Task), place.Name) : null,
         };
     }
 
@@ -59,7 +63,8 @@ public sealed class ProblemConverter : JsonConverter<Problem>
         var json = new ProblemJson(
             value.Severity.Name(), value.Subject.Kind.Name(), value.Subject.Id, value.Subject.Name, value.Text, value.Remedy.Text,
             value.LogOf, value.Since, value.Earlier, value.LastWords, value.Applications, value.Conditions, value.IsAboutData,
-            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes, value.Peer);
+            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes, value.Peer,
+            value.Place is { } place ? new(place.Step.Name(), place.Name, [.. place.Path.Select(step => step.Name())]) : null);
         JsonSerializer.Serialize(writer, json, ViewJson.Default.ProblemJson);
     }
 

@@ -47,6 +47,9 @@ public sealed class Remedy : IEquatable<Remedy>
     /// <summary>Leaves out the sentences that name such a command.</summary>
     public Remedy Without(CommandKind kind) => new(_steps.Where(step => step.Commands.All(command => command.Kind != kind)));
 
+    /// <summary>Keeps only the sentences that name such a command.</summary>
+    public Remedy Only(CommandKind kind) => new(_steps.Except(Without(kind)._steps));
+
     public void AppendLiteral(string text) => Append(new(text, []));
 
     public void AppendFormatted(string? text) => AppendLiteral(text ?? "");

@@ -10,6 +10,9 @@ internal sealed class RouteConditions(
 {
     private const string Kind = "route";
 
+    /// <summary>More nodes do not fail at once by themselves.</summary>
+    private const int MaxNodes = 5;
+
     /// <summary>The other tasks take the requests meanwhile, so a slow start does no harm.</summary>
     private static readonly TimeSpan s_partialGrace = TimeSpan.FromMinutes(2);
 
@@ -84,7 +87,7 @@ internal sealed class RouteConditions(
                     .Then($"If that does not help, {Run.Doctor} checks the nodes")
                 : Remedy.Of($"{Run.Restart(EdgeNames.Edge + suffix)} replaces the proxy's tasks")
                     .Then($"If that does not help, restart Docker on {names}"))
-        { Nodes = nodes };
+        { Nodes = nodes, Place = Place.On(PathStep.Overlay, "the proxy", nodes.Select(facts.NodeName)) };
     }
 
     private static string Describe(RequestFailure requests)
@@ -229,7 +232,7 @@ internal sealed class RouteConditions(
                 ? Stopped(other, $"requests to {service.Name} fail", requests)
                 : About(other, Cause.RequestsFail, Severity.Warning,
                     $"Requests to {service.Name} fail while {other.Name} has no running task.",
-                    Run.AsViewer($"skep why {other.Name}"), requests.Since)),
+                    Run.AsViewer($"skep why {other.Name}"), requests.Since) with { Place = new(PathStep.Dependency, other.Name) }),
         ];
     }
 
@@ -257,21 +260,37 @@ internal sealed class RouteConditions(
         return About(service, Cause.TasksUnreachable, failure.IsPartial
             ? Severity.Warning
             : Severity.Critical, text + advice.Update(), remedy, failure.Since) with
-        { LogOf = failure.IsPartial ? null : tasks.FirstOrDefault()?.Id };
+        {
+            LogOf = failure.IsPartial ? null : tasks.FirstOrDefault()?.Id,
+            Nodes = failure.Nodes,
+            Place = nodes.Count > 0 && failure.Cause != ProbeFailure.Refused
+                ? new(failure.Cause == ProbeFailure.NoTasks ? PathStep.Dns : PathStep.Overlay,
+                    $"from the proxy on {ServiceProblems.Names(nodes)} to {service.Name}")
+                : Place.On(PathStep.Task, service.Name, tasks.Select(task => task.Node)),
+        };
     }
 
     private Problem Failing(ServiceRow service, RequestFailure requests, List<TaskRow> tasks)
     {
         var (counts, source) = (requests.Counts, requests.Traits.Source);
-        // If all requests fail, the other tasks are not known to be any better.
-        var only = tasks.Count > 1 && counts.Failed < counts.Total ? tasks.Find(task => task.Id == source) : null;
-        var which = only is not null ? $" All of those went to {only.Name} on {only.Node}."
-            : source == FailureTraits.Edge && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "";
-        var advice = new ServiceAdvice(facts, service, requests.Since);
+        var (contrast, advice) = (RequestContrast.Of(requests, service, tasks, facts.NodeName), new ServiceAdvice(facts, service, requests.Since));
+        var (isOwnAnswer, isApart) = (source == FailureTraits.Edge, contrast.Tasks.Count < tasks.Count);
+        var which = contrast.Text
+            + (isOwnAnswer && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "");
+        var suspect = isApart || isOwnAnswer ? null : advice.JustUpdated();
+        var (place, nodes) = contrast.Proxies is [_, ..] proxies ? (Place.On(PathStep.Proxy, "the proxy", proxies.Select(facts.NodeName)), proxies)
+            : isOwnAnswer ? (new(PathStep.Proxy, $"the route of {service.Name}"), [])
+            : suspect is not null && suspect != service ? (new(PathStep.Dependency, suspect.Name), [])
+            : (Place.On(PathStep.Task, isApart && contrast.Tasks is [var only] ? only.Name : service.Name, contrast.Tasks.Select(task => task.Node)),
+                contrast.Tasks.Select(task => task.NodeId).Distinct().ToList());
         return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
-            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.EndedTask()}"
-                + advice.Update(mayDepend: source != FailureTraits.Edge),
-            advice.ForRequests(requests, only), requests.Since) with
-        { LogOf = source == FailureTraits.Edge ? null : (tasks.Find(task => task.Id == source) ?? tasks.FirstOrDefault())?.Id };
+            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.EndedTask()}{advice.Update(mayDepend: !isOwnAnswer)}",
+            advice.ForRequests(requests, isApart ? contrast.Tasks[0] : null), requests.Since) with
+        {
+            Place = place,
+            Nodes = nodes.Count <= MaxNodes ? nodes : [],
+            LogOf = isOwnAnswer ? null : (contrast.Tasks.Find(task => task.Id == source) ?? contrast.Tasks.FirstOrDefault())?.Id,
+            Dependencies = place.Step == PathStep.Task && !isApart && suspect is null ? facts.CaseOf(service).Dependencies : [],
+        };
     }
 }

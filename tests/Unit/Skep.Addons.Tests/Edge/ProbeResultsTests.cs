@@ -111,6 +111,29 @@ public sealed class ProbeResultsTests
         Assert.Equal(isFailing, results.Failures.Any());
     }
 
+    [Theory]
+    [InlineData("/cart/items/7", 500, "kind,POST:/cart/items,8/8/0/0")]
+    [InlineData("/hook/s3cr3tT0ken", 500, "kind,POST:/hook/*,8/8/0/0")]
+    [InlineData("/cart", 200, null)]
+    public void A_kind_of_request_that_keeps_failing_is_found_however_rare_it_is(string path, int status, string? group)
+    {
+        var (outcomes, results) = (new RequestOutcomes(), new RequestResults());
+        for (var round = 0; round < 4; round++)
+        {
+            for (var request = 0; request < 100; request++)
+            {
+                var http = request < 2
+                    ? new DefaultHttpContext { Request = { Method = "POST", Path = path }, Response = { StatusCode = status } }
+                    : new DefaultHttpContext { Request = { Method = "GET", Path = "/" } };
+                http.Features.Set(IPAddress.Parse("10.0.0.1"));
+                outcomes.Add(http, "web", Stopwatch.GetTimestamp(), isGuarded: false);
+            }
+            results.Note(outcomes.Take(), s_start.AddSeconds(4 * round));
+        }
+        var stored = RouteProbes.Read(new RouteProbes(1, []) { Requests = [.. results.Failures] }.ToLabels())!.Requests;
+        Assert.Equal(group is null ? [] : [group, "task,10.0.0.1,400/8/0/0"], stored.SelectMany(failure => failure.Groups).Select(one => $"{one}"));
+    }
+
     [Fact]
     public void A_request_is_counted_once_although_a_report_is_taken_meanwhile()
     {

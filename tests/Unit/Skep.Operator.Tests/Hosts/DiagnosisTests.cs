@@ -29,9 +29,6 @@ public sealed class DiagnosisTests
     [InlineData($"skepd.unit={Looping}\nskepd.broken=/usr/bin/skepd", "skepd-down", "/usr/bin/skepd is missing, damaged", "`skep apply`")]
     [InlineData($"skepd.unit=LoadState=masked {Stopped}\nskepd.missing=true", "skepd-down", "not installed", "`skep apply`")]
     [InlineData("skepd.missing=true\nengine.missing=true", "engine-down", "Docker Engine is not installed", "`skep apply`")]
-    [InlineData("network.route=198.18.0.1 tun0", "host-cut-off", "uses tun0 instead of the WireGuard tunnel", "dev tun0")]
-    [InlineData("network.route=198.18.0.1 skep0", "host-cut-off", "probably blocks 51377/udp", "`skep apply`")]
-    [InlineData("network.route=198.18.0.1 ", "host-cut-off", "no route to 198.18.0.1", "ip route`")]
     [InlineData($"skepd.unit={Running}\nskepd.swarm=locked", "skepd-down", "is locked", "docker swarm unlock")]
     [InlineData(LostLog, "skepd-down", "\n  skepd: /var/lib/skep has no raft log", "`docker node demote h3`, `ssh")]
     [InlineData($"skepd.unit={Looping}\nskepd.error=No space left\nskepd.disk=204800 0 /var/lib/skep 900 800 rw",
@@ -68,7 +65,6 @@ public sealed class DiagnosisTests
     [InlineData($"engine.unit={Running}\nengine.hung=true")]
     [InlineData("engine.unit=LoadState=loaded ActiveState=activating SubState=start")]
     [InlineData("skepd.unit=LoadState=not-found ActiveState=inactive SubState=dead")]
-    [InlineData("network.route=198.18.0.1 skep0")]
     [InlineData("engine.disk=204800 20000 / 0 0 rw")]
     public void A_host_that_is_busy_or_starting_or_says_nothing_has_no_fault(string lines) =>
         Assert.Empty(Diagnose(Scenes.Applications(), lines).Problems);
@@ -103,7 +99,7 @@ public sealed class DiagnosisTests
 
     [Theory]
     [InlineData("", "SSH works on h3.")]
-    [InlineData($"engine.unit={Running}\nengine.recent=bad certificate", "and Docker runs on h3.\n  Docker Engine: bad certificate")]
+    [InlineData($"engine.unit={Running}\nengine.limits=TasksMax=9", "and Docker runs on h3.\n  Its systemd unit limits Docker Engine to TasksMax=9.")]
     public void A_host_without_a_known_fault_says_what_it_knows(string lines, string text) =>
         Assert.EndsWith(text, Assert.Single(Diagnose(Unreachable(), lines).Problems).Text, StringComparison.Ordinal);
 
@@ -141,7 +137,7 @@ public sealed class DiagnosisTests
     [Fact]
     public void No_route_counts_as_good_while_a_host_blocks_its_ports()
     {
-        var fault = HostFault.Suspected(Report("n", new()), Cause.FirewallBlocks, Effects.Ports, "", Remedy.None);
+        var fault = HostFault.Suspected(Report("n", new()), Cause.PortBlocked, Effects.Ports, "", Remedy.None);
         var applications = new Diagnosis([fault], []).ApplyTo(Scenes.Applications().Overview).Applications!.Rows;
         Assert.Equal([Condition.Unknown], applications.Select(application => application.Health).Distinct());
     }
@@ -178,5 +174,5 @@ public sealed class DiagnosisTests
         Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse(new($"host.name=h3\n{lines}")))], []);
 
     private static HostReport Report(string node, HostState? state) =>
-        new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true, IsInMesh = true };
+        new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true };
 }

@@ -12,88 +12,76 @@ using Xunit;
 
 namespace Skep.UnitTests.Hosts;
 
-/// <summary>The rules, routes and containers of h3 at 192.0.2.3, as causes of the cluster's problems.</summary>
-public sealed class HostEvidenceTests
+/// <summary>What h3 at 192.0.2.3 measures, beside h1 and h2, as the cause of the cluster's problems.</summary>
+public sealed partial class HostEvidenceTests
 {
-    private const string Input = "iptables.002=filter [9:540] -A INPUT";
-    private const string WrongMac = "neighbours.001=192.0.2.1 dev eth0 lladdr other";
-    private const string Subnet = "routes.001=192.0.2.0/24 dev eth0 proto kernel scope link\nroutes.002";
+    /// <summary>A count of 9 stands for a counter that has risen, and one of 5 for one that has not.</summary>
+    private const string Input = "item=host iptables 9 iptables -t filter -A INPUT";
+
+    private const string Ttl = "item=host sysctl - net/ipv4/ip_default_ttl";
 
     private static readonly DateTimeOffset s_since = SampleCluster.Morning.AddMinutes(-1);
 
     [Theory]
     [InlineData($"{Input} -p udp -m udp --dport 4789 -j DROP", "iptables -t filter -D INPUT -p udp -m udp --dport 4789 -j DROP")]
-    [InlineData($"{Input} -p udp --dports 53,4000:5000 -j REJECT", "iptables -t filter -D INPUT -p udp --dports 53,4000:5000 -j REJECT")]
+    [InlineData($"{Input} -m string --string x --algo bm -j NFQUEUE", "iptables -t filter -D INPUT -m string --string x --algo bm -j NFQUEUE")]
     [InlineData($"{Input} -s 192.0.2.1/32 -m comment --comment \"ban; 1\" -j DROP",
         "\"iptables -t filter -D INPUT -s 192.0.2.1/32 -m comment --comment 'ban; 1' -j DROP\"")]
-    [InlineData("nftables.001=inet hard in udp dport { 53, 4789 } drop # handle 7", "nft delete rule inet hard in handle 7")]
-    [InlineData($"{Subnet}=blackhole 192.0.2.1", "ip route del 192.0.2.1/32")]
-    [InlineData($"{Subnet}=192.0.2.0/25 dev tun0", "ip route del 192.0.2.0/25")]
-    [InlineData("shapers.001=qdisc netem 8001: dev eth0 root refcnt 2 limit 1000 loss 30%", "tc qdisc del dev eth0 root")]
-    [InlineData("policy.output=DROP", "iptables -P OUTPUT ACCEPT")]
-    [InlineData("devices.001=eth0 192.0.2.3 1200", "ip link set eth0 mtu 1500")]
-    [InlineData($"{WrongMac} PERMANENT", "ip neighbour del 192.0.2.1 dev eth0")]
-    [InlineData($"{WrongMac} STALE\nneighbours.002=192.0.2.2 dev eth0 lladdr mac-h2 STALE", "ip neighbour del 192.0.2.1 dev eth0")]
-    [InlineData("devices.002=eth0 192.0.2.1 1500", "ip address flush dev eth0 to 192.0.2.1/32")]
-    public void A_setting_that_blocks_the_overlay_is_named_only_while_that_fails(string lines, string command)
+    [InlineData("item=host nftables - inet hard in: udp dport { 53, 4789 } drop # handle 7", "nft delete rule inet hard in handle 7")]
+    [InlineData("item=host route - blackhole 192.0.2.1", "ip route del blackhole 192.0.2.1")]
+    [InlineData("item=host route - 192.0.2.0/25 dev tun0", "ip route del 192.0.2.0/25 dev tun0")]
+    [InlineData("item=host rule - from all ipproto udp prohibit", "ip rule del from all ipproto udp prohibit")]
+    [InlineData("item=host qdisc - netem dev eth0 root limit 1000 loss 30%", "tc qdisc del dev eth0 root")]
+    [InlineData("item=host policy 9 iptables -t filter -P OUTPUT DROP", "iptables -P OUTPUT ACCEPT")]
+    [InlineData("item=host mtu - eth0 mtu=1200", "ip link set eth0 mtu 1500")]
+    [InlineData($"{Ttl}=1", "sysctl -w net/ipv4/ip_default_ttl=64")]
+    [InlineData("item=host neighbour - 192.0.2.1 dev eth0 lladdr other PERMANENT", "ip neighbour del 192.0.2.1 dev eth0")]
+    [InlineData("item=net:abc link - vxlan0 state=down", "systemctl restart docker")]
+    public void A_difference_is_blamed_only_while_its_host_fails(string lines, string command)
     {
         var problem = Assert.Single(Diagnose(BlockedOverlay(), lines));
         Assert.Contains("\n  As a result: Containers on h3 cannot reach", problem.Text, StringComparison.Ordinal);
+        Assert.Equal(new(PathStep.Overlay, "h3"), problem.Place);
         Assert.Equal($"ssh root@192.0.2.3 {command}", problem.Remedy.Commands.First().Line);
         Assert.Equal(Cause.RequestsFail, Assert.Single(Diagnose(FailingRequests(), lines)).Cause);
     }
 
     [Theory]
-    [InlineData($"{Input} -j REJECT --reject-with icmp-host-prohibited")]
     [InlineData($"{Input} -s 203.0.113.9/32 -j DROP")]
-    [InlineData($"{Input} -p tcp --dport 3306 -m comment --comment \"not dport 4789\" -j DROP")]
-    [InlineData($"{Input} -p tcp --dport 2377 -j DROP")]
-    [InlineData($"{Input} -i eth1 -p udp --dport 4789 -j DROP")]
-    [InlineData($"{Input} ! -s 192.0.2.0/24 -p udp --dport 4789 -j DROP")]
-    [InlineData($"{Input} -p udp --dport 4789 -m u32 --u32 \"0x0=0x1\" -j DROP")]
-    [InlineData($"iptables.001=filter [1:1] -A INPUT -s 192.0.2.0/24 -p udp --dport 4789 -j ACCEPT\n{Input} -p udp --dport 4789 -j DROP")]
-    [InlineData("iptables.001=filter [0:0] -A INPUT -p udp --dport 4789 -j DROP")]
-    [InlineData("nftables.001=inet own in udp dport 4789 counter packets 0 bytes 0 drop # handle 7")]
-    [InlineData("nftables.001=inet skep cluster counter packets 5 bytes 300 drop # handle 12")]
-    [InlineData("nftables.001=inet own in udp dport 4789 ct status dnat accept # handle 7")]
-    [InlineData("policy.output=DROP\niptables.001=filter [5:9] -A OUTPUT -d 192.0.2.0/24 -j ACCEPT")]
-    [InlineData($"{Subnet}=blackhole 192.0.0.0/16")]
-    [InlineData("shapers.001=qdisc tbf 8001: dev veth1 root rate 1Mbit")]
-    [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow from 192.0.2.0/24")]
-    [InlineData($"{WrongMac} STALE\nneighbours.002=192.0.2.2 dev eth0 lladdr other STALE")]
-    [InlineData("neighbours.001=192.0.2.1 dev eth0 lladdr mac-h1 PERMANENT")]
-    [InlineData("detached.001=veth0123456")]
-    public void A_setting_for_other_traffic_is_not_blamed(string lines) =>
+    [InlineData("item=host iptables 5 iptables -t filter -A INPUT -p udp --dport 4789 -j DROP")]
+    [InlineData("item=host nftables 5 inet own in: udp dport 4789 drop # handle 7")]
+    [InlineData("item=host allow - iptables -t filter -A INPUT -p tcp --dport 22 -j ACCEPT")]
+    [InlineData("item=host route - 10.8.0.0/24 dev tun0")]
+    [InlineData("item=host mtu - tun0 mtu=1200")]
+    [InlineData("item=host sysctl - net/ipv4/conf/tun0/rp_filter=2")]
+    [InlineData("item=host counter 9 Udp: InErrors")]
+    public void A_difference_that_does_no_harm_or_is_about_other_traffic_is_not_blamed(string lines) =>
         Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(BlockedOverlay(), lines)).Cause);
 
     [Theory]
-    [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow 2377/tcp",
-        "(ufw) has no rule that admits these ports of the cluster: 7946, 4789.")]
-    [InlineData("tunnel.edited=true", "WireGuard configuration of h3 was edited")]
-    public void Skep_apply_restores_what_it_has_set_up(string lines, string text)
-    {
-        var problem = Assert.Single(Diagnose(BlockedOverlay(), lines));
-        Assert.Contains(text, problem.Summary, StringComparison.Ordinal);
-        Assert.Equal("skep apply", problem.Remedy.Commands.First().Line);
-    }
-
-    [Theory]
-    [InlineData(7789, true)]
-    [InlineData(4789, false)]
-    public void Only_a_rule_for_the_data_port_of_this_cluster_is_blamed(int blocked, bool isBlamed) => Assert.Equal(
-        isBlamed ? Cause.FirewallBlocks : Cause.OverlayBlocked,
-        Assert.Single(Diagnose(BlockedOverlay(), $"{Input} -p udp --dport {blocked} -j DROP", dataPort: 7789)).Cause);
+    [InlineData($"{Input} -j REJECT --reject-with icmp-host-prohibited")]
+    [InlineData("item=host policy 9 iptables -t filter -P INPUT DROP")]
+    [InlineData("item=host nftables 9 inet own in: drop # handle 12")]
+    [InlineData("tunnel.edited=true")]
+    public void No_advice_opens_a_firewall(string lines) =>
+        Assert.Equal("skep apply", Assert.Single(Assert.Single(Diagnose(BlockedOverlay(), lines)).Remedy.Commands).Line);
 
     [Fact]
-    public void A_setting_in_which_only_one_host_differs_is_a_detail_of_network_problems()
+    public void What_a_host_had_while_it_was_healthy_is_not_blamed_and_what_it_has_lost_is()
     {
-        const string Odd = "settings.001=ARP entries=192.0.2.1";
-        Assert.Equal(
-            Diagnose(BlockedOverlay(), "")[0].Text + "\n  Only h3 has this setting: ARP entries = 192.0.2.1. The other hosts have: none.",
-            Assert.Single(Diagnose(BlockedOverlay(), Odd)).Text);
-        Assert.DoesNotContain("rules =", Diagnose(BlockedOverlay(), Odd)[0].Text, StringComparison.Ordinal);
-        Assert.DoesNotContain("ARP", Diagnose(FailingRequests(), Odd)[0].Text, StringComparison.Ordinal);
+        const string Route = "192.0.2.0/25 dev tun0";
+        var (cluster, usual) = (BlockedOverlay(), new Item[] { new("mtu", "eth0 mtu=1500"), new("sysctl", "net/ipv4/ip_default_ttl=64") });
+        var healthy = new HealthyState(s_since.AddHours(-1), usual.Append(new("route", Route)).ToLookup(_ => cluster.Nodes[2].Id));
+        Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(cluster, $"item=host route - {Route}", healthy)).Cause);
+        Assert.StartsWith($"The host h3 differs from its last healthy state.\n  Gone since it was healthy: route {Route}",
+            Assert.Single(Diagnose(cluster, "", healthy)).Text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Rising_counters_and_new_log_lines_are_details_without_their_secrets() => Assert.EndsWith(
+        "\n  Counters that rise only in the host h3: Udp: InErrors +4\n  New in the log of the host h3: pull https://ann:***@r failed",
+        Diagnose(BlockedOverlay(), "item=host counter 9 Udp: InErrors\nitem=host counter 5 Ip: InDiscards\n"
+            + "item=host log 30 pull https://ann:hunter2@r failed\nitem=host log 250 an older error")[0].Text, StringComparison.Ordinal);
 
     [Fact]
     public void A_network_problem_says_that_its_host_could_not_be_asked()
@@ -123,7 +111,7 @@ public sealed class HostEvidenceTests
         var cluster = Scenes.Applications();
         cluster.Probes = cluster.Probes with { Links = [new(cluster.Nodes[from].Id, cluster.Nodes[to].Id, LinkFailure.Mtu, s_since)] };
         var problem = Assert.Single(Diagnose(cluster, $"{Input} -i eth0 ! -p tcp -m length --length 1400:65535 -j DROP"));
-        Assert.Equal(isBlamed ? Cause.FirewallBlocks : Cause.MtuTooSmall, problem.Cause);
+        Assert.Equal(isBlamed ? Cause.Difference : Cause.MtuTooSmall, problem.Cause);
     }
 
     [Fact]
@@ -131,14 +119,13 @@ public sealed class HostEvidenceTests
     {
         var cluster = new SampleCluster().Node("h1", "unreachable").Node("h2", "reachable").Node("h3", "leader");
         var problem = Assert.Single(Diagnose(cluster, $"{Input} -s 192.0.2.1/32 -j DROP"));
-        Assert.Equal((Cause.FirewallBlocks, "h3"), (problem.Cause, problem.Subject.Name));
+        Assert.Equal((Cause.Difference, new Place(PathStep.Link, "h3")), (problem.Cause, problem.Place));
     }
 
     [Theory]
     [InlineData("networks=n, paused=true", "is paused", "docker unpause c1")]
     [InlineData("networks=n, stopped=41,42,", "has suspended processes", "kill -CONT 41 42")]
     [InlineData("networks=n, full=/data", "at /data in the container of shop_db on h3 is full", "du -xh -d 2 /data")]
-    [InlineData("networks=n, down=eth0", "interface eth0", "--force shop_db")]
     [InlineData("networks=", "was disconnected", "--force shop_db")]
     public void A_broken_container_explains_the_requests_of_its_own_application(string facts, string text, string command)
     {
@@ -165,9 +152,18 @@ public sealed class HostEvidenceTests
         Assert.Contains($"'ListenPort = {Skep.Hosts.Network.Mesh.Port}'", HostScript.InspectFaults.Text(), StringComparison.Ordinal);
 
     [Fact]
-    public void A_public_port_counts_as_closed_only_if_another_node_has_it_open() => Assert.StartsWith("Port 443 of h2 ",
-        Assert.Single(PublicPorts.Judge([("1", "h1", 80, false), ("1", "h1", 443, true), ("2", "h2", 80, false), ("2", "h2", 443, false)]))
-            .Text, StringComparison.Ordinal);
+    public void A_public_port_counts_as_closed_only_if_another_node_has_it_open_or_it_has_worked()
+    {
+        var verdict = Scenes.Applications().Overview;
+        OutsideProbe[] probes =
+            [new("1", "h1", "", 80), new("1", "h1", "", 443) { Works = true }, new("2", "h2", "", 80), new("2", "h2", "", 443), new(null, "a.test", "", 443)];
+        List<string> Judge(int hours, params string[] former) => PublicPorts.Judge(probes,
+            HealthyState.Of(verdict.Time.AddHours(-hours), [], former), verdict).ConvertAll(problem => $"{problem.Cause.Name} {problem.Place}");
+        Assert.Equal(["port-blocked h2 (public port)"], Judge(1));
+        Assert.Equal(Judge(1), Judge(25, "h1:80", "a.test:443"));
+        Assert.Equal(["unreachable-from-outside h1 (public port)", "port-blocked h2 (public port)"], Judge(1, "h1:80", "a.test:443"));
+        Assert.Contains("unreachable-from-outside a.test (DNS)", Judge(1, "a.test:443"));
+    }
 
     [Fact]
     public void What_a_host_reports_is_no_command_for_either_shell() => Assert.Equal(
@@ -192,17 +188,22 @@ public sealed class HostEvidenceTests
         return cluster;
     }
 
-    private static IReadOnlyList<Problem> Diagnose(SampleCluster cluster, string lines, uint dataPort = Observation.DefaultDataPort)
+    private static IReadOnlyList<Problem> Diagnose(SampleCluster cluster, string lines, HealthyState? healthy = null) =>
+        Diagnose(cluster, name => name == "h3" ? lines : "", healthy);
+
+    private static IReadOnlyList<Problem> Diagnose(SampleCluster cluster, Func<string, string> linesOf, HealthyState? healthy = null)
     {
         var hosts =
             from node in cluster.Nodes
             let address = $"192.0.2.{node.Name[1..]}"
-            let state = HostState.Parse(new($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}"
-                + $"\ndevices.001=eth0 {address} 1500 mac-{node.Name}\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}"))
-            select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, state)
+            let own = linesOf(node.Name)
+            let usual = new[] { "item=host mtu - eth0 mtu=1500", $"{Ttl}=64", "item=net:abc mtu - vxlan0 mtu=1450" }
+                .Where(line => !own.Contains(line[..line.LastIndexOf('=')], StringComparison.Ordinal))
+            let lines = string.Join('\n', [own, $"host.name={node.Name}", .. usual])
+            select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, HostState.Parse(new(lines)))
             {
-                DataPort = dataPort,
                 NodeAddress = IPAddress.Parse(address),
+                Evidence = HostEvidence.Parse(new(lines), earlier: new(lines.Replace(" 9 ", " 5 ", StringComparison.Ordinal))),
             };
         var services = cluster.Services.Select(row => new Docker.Types.Service
         {
@@ -216,6 +217,6 @@ public sealed class HostEvidenceTests
         });
         // The diagnosis knows only what the API sends.
         var json = JsonSerializer.Serialize(cluster.Overview, ViewJson.Default.Overview);
-        return Diagnosis.Of(JsonSerializer.Deserialize(json, ViewJson.Default.Overview), [.. hosts], [.. services]).Problems;
+        return Diagnosis.Of(JsonSerializer.Deserialize(json, ViewJson.Default.Overview), [.. hosts], [.. services], [], healthy).Problems;
     }
 }

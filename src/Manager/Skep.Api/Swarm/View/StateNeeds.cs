@@ -17,6 +17,7 @@ internal static class StateNeeds
             MemoryLimit = task?.Resources?.Limits?.MemoryBytes ?? 0,
             HealthCheck = string.Join(' ', container?.Healthcheck?.Test.Skip(1) ?? []),
             ContainerHash = container is null ? "" : Docker.ContainerHash.Of(container.Image, container.Command, container.Args, container.Env),
+            Settings = container?.Env.Concat(container.Command).Concat(container.Args) ?? [],
             Constraints = [.. task?.Placement?.Constraints ?? []],
             PreviousImage = service.PreviousSpec?.Task?.Container?.Image.Split('@')[0] ?? "",
             AddedLabels = service.Spec.Annotations.Labels.Keys.Except(service.PreviousSpec?.Annotations?.Labels.Keys ?? []),

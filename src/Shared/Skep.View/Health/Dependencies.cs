@@ -1,0 +1,65 @@
+using System.Text.RegularExpressions;
+using Skep.Routes;
+
+namespace Skep.View.Health;
+
+/// <summary>A service that another one may call, with one of its running tasks.</summary>
+/// <param name="Names">What settings and logs may call it.</param>
+public sealed record Dependency(ServiceRow Service, TaskRow Task, IReadOnlyList<string> Names);
+
+/// <summary>Finds what a service may call, and which of those its logs and theirs show as failing. Pure.</summary>
+public static class Dependencies
+{
+    /// <summary>Each costs a read of a log.</summary>
+    private const int MaxCount = 4;
+
+    /// <summary>Whether one of the texts has one of the names as a word, and not as a part of a path.</summary>
+    public static bool AreNamed(IEnumerable<string> names, IEnumerable<string> texts) => texts.Any(text => names.Any(name =>
+        Regex.IsMatch(text, $@"(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)));
+
+    /// <summary>
+    /// Those that its settings name, and the others of its application that share a network with it. One that calls the same
+    /// services, like a worker, fails with it and not before it.
+    /// </summary>
+    /// <param name="settingsOf">The environment and the command of a service, by its ID.</param>
+    /// <returns>One of the shared networks for each, the named ones first.</returns>
+    public static List<NetworkUse> Of(string serviceId, IReadOnlyList<NetworkUse> uses, Func<string, IEnumerable<string>> settingsOf)
+    {
+        var own = uses.Where(use => use.ServiceId == serviceId).ToList();
+        var near = uses.Where(use => use.ServiceId != serviceId && own.Exists(mine => mine.Network == use.Network))
+            .GroupBy(use => use.ServiceId, (_, shared) => shared.MaxBy(use => use.Aliases.Count)!).ToList();
+        bool Calls(string caller, NetworkUse use) => AreNamed([use.Service, .. use.Aliases], settingsOf(caller).Select(Value));
+        var named = near.FindAll(use => Calls(serviceId, use));
+        var others = near.Except(named).Where(use => use.Project is not null && use.Project == own[0].Project)
+            .Where(use => !named.Exists(common => Calls(use.ServiceId, common)));
+        return [.. named.Concat(others).Take(MaxCount)];
+
+        static string Value(string setting) => setting[(setting.IndexOf('=', StringComparison.Ordinal) + 1)..];
+    }
+
+    /// <summary>Moves a problem's place to the dependency that the new errors in the logs point to.</summary>
+    /// <param name="errors">For each dependency, those that it has logged since the problem began, and not before.</param>
+    internal static Problem Locate(Problem problem, IReadOnlyList<(Dependency Of, IReadOnlyList<string> Lines)> errors)
+    {
+        var all = errors.SelectMany(one => one.Lines).Concat((problem.LastWords ?? []).Where(LogExcerpt.IsError)).ToList();
+        var found = (
+            from one in errors
+            let isNamed = AreNamed(one.Of.Names, all.Except(one.Lines))
+            // A server also logs errors when a client crashes.
+            where isNamed || (one.Lines.Count > 0 && problem.Cause != Cause.NonZeroExit)
+            where !errors.Any(other => other.Of != one.Of && AreNamed(other.Of.Names, one.Lines))
+            orderby isNamed descending, one.Lines.Count > 0 descending
+            select one).FirstOrDefault();
+        if (found.Of is not { Service: var service, Task: var task })
+            return problem;
+        var evidence = found.Lines.Count > 0 ? "has logged new errors since then" : "is named in the new errors";
+        return problem with
+        {
+            Place = Place.On(PathStep.Dependency, service.Name, [task.Node]),
+            Text = $"{problem.Text}\n  {service.Name}, which it may depend on, {evidence}.",
+            LastWords = [.. problem.LastWords ?? [], .. found.Lines.Select(line => $"{task.Name}: {line}")],
+            Remedy = Remedy.Of($"check {service.Name}, and the settings with which {problem.Subject.Name} calls it: {Run.Logs(service)}")
+                .Then(problem.Remedy.Only(CommandKind.Rollback)),
+        };
+    }
+}

@@ -1,0 +1,91 @@
+using System.Text.Json;
+using Skep.Docker.Access;
+using Skep.Routes;
+using Skep.Sample;
+using Skep.View;
+using Skep.View.Health;
+using Xunit;
+
+namespace Skep.UnitTests.View;
+
+/// <summary>Where requests to shop_web fail, from the proxy's counts and the logs.</summary>
+public sealed class PlaceTests
+{
+    private static readonly DateTimeOffset s_since = SampleCluster.Morning.AddMinutes(-1);
+
+    /// <param name="groups">Of 100 requests, of which 30 fail. A number stands for that task or node.</param>
+    [Theory]
+    [InlineData("task,0,30/30 proxy,0,50/15 proxy,1,50/15", "shop_web.1 on h", "All of those went to shop_web.1 on h")]
+    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 proxy,1,30/30", "the proxy on h2 (proxy)", "They arrive at h2. Other nodes work.")]
+    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 kind,POST:/cart,30/30", "shop_web on h", "They are POST /cart. Other requests work.")]
+    [InlineData("task,0,35/14 task,1,35/8 task,2,30/8 kind,GET:/,100/30", "shop_web on h", "or broke off.")]
+    public void What_only_the_failing_requests_have_is_named(string groups, string place, string text)
+    {
+        var cluster = Scenes.Applications();
+        var tasks = cluster.TasksOf(new() { Service = IdOf(cluster, "shop_web") }).Rows;
+        RequestGroup GroupOf(string[] parts) => new(parts[0],
+            parts[0] == RequestGroup.Kind ? parts[1] : parts[0] == RequestGroup.Task ? tasks[Number(parts[1])].Id : cluster.Nodes[Number(parts[1])].Id,
+            new(Number(parts[2].Split('/')[0]), Number(parts[2].Split('/')[1]), 0));
+        RequestFailure failure = new("shop_web", new(100, 30, 0), s_since) { Groups = [.. groups.Split(' ').Select(one => GroupOf(one.Split(',')))] };
+        cluster.Probes = cluster.Probes with { Requests = [failure] };
+
+        var sent = JsonSerializer.Serialize(cluster.Overview, ViewJson.Default.Overview);
+        var problem = Assert.Single(JsonSerializer.Deserialize(sent, ViewJson.Default.Overview)!.Problems);
+        Assert.StartsWith(place, $"{problem.Place}", StringComparison.Ordinal);
+        Assert.Contains(text, problem.Summary, StringComparison.Ordinal);
+        Assert.Equal(problem.Place, cluster.Why(IdOf(cluster, "shop_web"))[1].Place);
+        Assert.Equal(problem.Place, cluster.Application("shop")!.Problems[0].Place);
+    }
+
+    /// <param name="db">A line that begins with "old" is also in the log from before the problem.</param>
+    [Theory]
+    [InlineData("", "FATAL: too many clients", "", "shop_db")]
+    [InlineData("error: connect to db:5432 timed out", "", "", "shop_db")]
+    [InlineData("psycopg.errors: postgres says no (error 53300)", "", "", "shop_db")]
+    [InlineData("", "FATAL: too many clients", "error: no connection", "shop_db")]
+    [InlineData("", "old ERROR: duplicate key 17", "", "shop_web")]
+    [InlineData("GET /api/db error 500", "checkpoint complete", "", "shop_web")]
+    [InlineData("", "", "error: no connection", "shop_web")]
+    public async Task New_errors_of_a_dependency_or_about_it_make_it_the_place(string web, string db, string worker, string place)
+    {
+        var cluster = Failing();
+        var logs = new Dictionary<string, string> { ["shop_web"] = web, ["shop_db"] = db, ["shop_worker"] = worker };
+        Task<IReadOnlyList<TimedLine>> ReadAsync(string task, CancellationToken _)
+        {
+            var line = logs[cluster.TasksOf(new()).Rows.Single(row => row.Id == task).Service];
+            return Task.FromResult<IReadOnlyList<TimedLine>>(
+                [new(s_since.AddHours(-1), line.StartsWith("old", StringComparison.Ordinal) ? $"{line}0" : "ready"), new(s_since, line)]);
+        }
+        foreach (var problems in (IReadOnlyList<Problem>[])[cluster.Overview.Problems, cluster.Why(IdOf(cluster, "shop_db"))])
+        {
+            var heard = await new LastWords(ReadAsync, TimeProvider.System).AddToAsync(problems, TimeSpan.FromMinutes(1), CancellationToken.None);
+            var problem = Assert.Single(heard, one => one.Cause == Cause.RequestsFail);
+            Assert.StartsWith($"{place} on ", problem.Place!.Name, StringComparison.Ordinal);
+            Assert.Equal(place == "shop_db" && db.Length > 0, problem.LastWords!.Contains($"shop_db.1: {db}"));
+        }
+    }
+
+    [Fact]
+    public void A_deployer_gets_no_log_of_another_project()
+    {
+        var cluster = Failing();
+        cluster.Settings["shop_web"] = ["DB=db", "BLOG=http://blog_web/"];
+        cluster.Settings["blog_web"] = [];
+        IEnumerable<string> NamesFor(Permit reader) =>
+            Advice.For(reader, cluster.Overview.Problems)[0].Dependencies.Select(one => one.Service.Name).Order(StringComparer.Ordinal);
+        Assert.Equal(["blog_web", "shop_db"], NamesFor(Permit.All));
+        Assert.Equal(["shop_db"], NamesFor(Permit.OfDeployer("shop", "")!));
+    }
+
+    private static SampleCluster Failing()
+    {
+        var cluster = Scenes.Applications().Service("shop_worker", "worker:1", 1, stack: "shop");
+        (cluster.Settings["shop_web"], cluster.Settings["shop_worker"], cluster.Settings["shop_db"]) = (["URL=pg://u:p@db/shop"], ["DB=db"], []);
+        cluster.Probes = cluster.Probes with { Requests = [new("shop_web", new(10, 10, 0), s_since)] };
+        return cluster;
+    }
+
+    private static string IdOf(SampleCluster cluster, string service) => cluster.Services.Single(row => row.Name == service).Id;
+
+    private static int Number(string text) => int.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
+}
