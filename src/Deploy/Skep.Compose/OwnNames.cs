@@ -53,12 +53,21 @@ internal static partial class OwnNames
         {
             context.Note("command", $"a server that binds to its hostname gets no requests from outside. Bind it to {AnyAddress}");
         }
-        else if (!isSet && context.Image is { SetsHostname: false } && (BindsToVariable().IsMatch(withImage) || NextServer().IsMatch(withImage)))
+        else if (!isSet && context.Image is { SetsHostname: false })
         {
-            context.Note("image", "a server that binds to $HOSTNAME, as that of Next.js does, gets no requests from outside. "
-                + $"If this service does so, add HOSTNAME: {AnyAddress} to its environment");
+            var server = BindsToVariable().IsMatch(withImage) ? "the image's command" : RunsNextJs(context, withImage) ? "Next.js" : null;
+            if (server is not null)
+            {
+                context.Note("image", $"{server} binds to $HOSTNAME, and then gets no requests from outside. "
+                    + $"In that case, add HOSTNAME: {AnyAddress} to the service's environment");
+            }
         }
     }
+
+    /// <summary>Its standalone server is server.js, but so are many others.</summary>
+    private static bool RunsNextJs(ServiceContext context, string command) => NextServer().IsMatch(command)
+        && (context.Image?.IsNextJs == true || command.Contains(".next/", StringComparison.Ordinal)
+            || context.Service.Environment?.Keys.Any(name => name.StartsWith("NEXT", StringComparison.Ordinal)) == true);
 
     /// <summary>Images are read only for services that change, so this may give notes but must not decide the spec.</summary>
     private static string CommandWithImage(ServiceContext context)

@@ -56,4 +56,7 @@ public sealed record ImageSettings(
 
     /// <summary>Whether it has its own value for the variable HOSTNAME, which engines set otherwise.</summary>
     public bool SetsHostname { get; init; }
+
+    /// <summary>Whether it has the user nextjs or a variable NEXT_…, as the images from Next.js' Dockerfile do.</summary>
+    public bool IsNextJs { get; init; }
 }

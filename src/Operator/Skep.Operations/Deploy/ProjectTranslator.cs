@@ -108,6 +108,8 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
         Entrypoint = Words(config["Entrypoint"]),
         HealthCheck = CheckOf(config["Healthcheck"] as JsonObject ?? []),
         ExposedPorts = [.. (config["ExposedPorts"] as JsonObject ?? []).Select(port => port.Key)],
+        IsNextJs = $"{config["User"]}".Split(':')[0] == "nextjs"
+            || Words(config["Env"]).Exists(variable => variable.StartsWith("NEXT_", StringComparison.Ordinal)),
         SetsHostname = Words(config["Env"]).Exists(variable => variable.StartsWith("HOSTNAME=", StringComparison.Ordinal)),
     };
 

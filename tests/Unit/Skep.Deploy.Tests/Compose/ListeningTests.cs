@@ -10,6 +10,9 @@ public sealed class ListeningTests
 
     [Theory]
     [InlineData("node server.js", false, Ports, "add HOSTNAME: 0.0.0.0")]
+    [InlineData("node server.js", false, Ports, null, false)]
+    [InlineData("node .next/standalone/server.js", false, Ports, "add HOSTNAME: 0.0.0.0", false)]
+    [InlineData("node server.js", false, Ports + """ "environment": { "NEXTAUTH_URL": "x" }, """, "add HOSTNAME: 0.0.0.0", false)]
     [InlineData("serve --bind $HOSTNAME", false, Ports, "add HOSTNAME: 0.0.0.0")]
     [InlineData("httpd -p $(hostname -i):3000", false, Ports, "Bind it to 0.0.0.0")]
     [InlineData("serve", false, Ports + """ "command": ["bun", "web/server.js"], """, "add HOSTNAME: 0.0.0.0")]
@@ -17,9 +20,14 @@ public sealed class ListeningTests
     [InlineData("node server.js", false, Ports + """ "environment": { "HOSTNAME": "0.0.0.0" }, """, null)]
     [InlineData("node server.js", false, Ports + """ "entrypoint": ["serve"], """, null)]
     [InlineData("node server.js", false, "", null)]
-    public void The_plan_names_the_remedy_if_the_image_binds_to_it(string command, bool setsHostname, string settings, string? remedy)
+    public void The_plan_names_the_remedy_if_the_image_binds_to_it(
+        string command, bool setsHostname, string settings, string? remedy, bool isNextJs = true)
     {
-        var image = new ImageSettings([], command.Split(' '), HasHealthCheck: false, RunsAsRoot: true) { SetsHostname = setsHostname };
+        var image = new ImageSettings([], command.Split(' '), HasHealthCheck: false, RunsAsRoot: true)
+        {
+            SetsHostname = setsHostname,
+            IsNextJs = isNextJs,
+        };
         var project = new FakeProject { State = new() { Images = new Dictionary<string, ImageSettings?> { ["web:1"] = image } } };
 
         var deployment = project.Translate($$""" "web": { {{settings}} "image": "web:1" }""");
