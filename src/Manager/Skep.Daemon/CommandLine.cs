@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Logging;
+using Skep.Daemon.Alerts;
 using Skep.Errands.Faults;
 
 namespace Skep.Daemon;
@@ -66,10 +67,13 @@ public sealed class CommandLine
     private readonly Option<string> _metricsAddr = new("--metrics-addr") { Description = "Serve Prometheus metrics at http://IP:PORT/metrics", HelpName = "IP:PORT" };
     private readonly Option<string> _webhook = new("--webhook")
     {
-        Description =
-            "Post a JSON alert to this URL when nodes are down, tasks are missing or flapping, updates stop, or the "
-            + "quorum is at risk",
+        Description = "Post a JSON alert to this URL when a problem begins, gets worse or ends",
         HelpName = "URL",
+    };
+    private readonly Option<string> _receivers = new("--receivers")
+    {
+        Description = "More receivers of alerts, by name: webhooks for some projects or severities, Alertmanagers and heartbeats",
+        HelpName = "JSON",
     };
     private readonly Option<string> _dashboard = new("--dashboard")
     {
@@ -99,7 +103,7 @@ public sealed class CommandLine
     };
     private readonly Option<bool> _testWebhook = new("--test-webhook")
     {
-        Description = "Post a test alert to the webhook, and exit",
+        Description = "Send a test alert to the webhook and all other receivers, and exit",
     };
     private readonly Option<bool> _debug = new("--debug", "-D") { Description = "Same as --log-level debug" };
     private readonly Option<string> _logLevel = new("--log-level", "-l") { Description = $"{string.Join(", ", LogLevels.Names)} (default info)", HelpName = "level" };
@@ -126,6 +130,7 @@ public sealed class CommandLine
             ["metrics-addr"] = _metricsAddr,
             ["hook-addr"] = _hookAddr,
             ["webhook"] = _webhook,
+            [AlertSettings.Receivers] = _receivers,
             ["dashboard"] = _dashboard,
             ["dashboard-token"] = _dashboardToken,
             ["dashboard-write"] = _dashboardWrite,
@@ -173,7 +178,7 @@ public sealed class CommandLine
                 return 0;
             }
             if (parsed.GetValue(_testWebhook))
-                return await TestWebhookAsync(options.Webhook ?? throw new OptionsException("there is no webhook to test: add --webhook, or \"webhook\" in the configuration file"), output);
+                return await TestReceiversAsync(options.Receivers, output, errors);
         }
         catch (Exception e) when (e is OptionsException or ListenException)
         {
@@ -183,14 +188,22 @@ public sealed class CommandLine
         return await daemon(options, () => Check(parsed));
     }
 
-    /// <exception cref="OptionsException">The report was not delivered.</exception>
-    private static async Task<int> TestWebhookAsync(Uri url, TextWriter output)
+    /// <exception cref="OptionsException">There is no receiver.</exception>
+    private static async Task<int> TestReceiversAsync(IReadOnlyList<ReceiverSettings> receivers, TextWriter output, TextWriter errors)
     {
-        using var receiver = new Receiver(url);
-        if (await receiver.TryAsync(DateTimeOffset.UtcNow, CancellationToken.None) is { } failure)
-            throw new OptionsException($"the webhook at {receiver.Host} did not accept the test alert: {failure}");
-        await output.WriteLineAsync($"{receiver.Host} accepted the test alert. Check that it arrived.");
-        return 0;
+        if (receivers.Count == 0)
+            throw new OptionsException("there is no webhook to test: add --webhook, or \"webhook\" in the configuration file");
+        using var http = Receiver.CreateClient();
+        var failures = await Task.WhenAll(receivers.Select(receiver =>
+            new Receiver(receiver.Subscription, receiver.Url, http).TryAsync(DateTimeOffset.UtcNow, CancellationToken.None)));
+        foreach (var (name, failure) in receivers.Select(receiver => receiver.Subscription.Name).Zip(failures))
+        {
+            if (failure is null)
+                await output.WriteLineAsync($"The receiver '{name}' accepted the test alert. Check that it arrived.");
+            else
+                await errors.WriteLineAsync($"skepd: the receiver '{name}' did not accept the test alert: {failure.Reason}");
+        }
+        return Array.TrueForAll(failures, failure => failure is null) ? 0 : 1;
     }
 
     /// <exception cref="OptionsException">The arguments or the configuration file are wrong.</exception>
@@ -248,9 +261,7 @@ public sealed class CommandLine
             MetricsAddress = Text("metrics-addr") is { } metrics ? EndPoint("metrics", metrics) : null,
             HookAddress = Text("hook-addr") is { } hooks ? EndPoint("hook", hooks) : null,
             Dashboard = dashboard,
-            Webhook = Text("webhook") is not { } hook ? null
-                : Uri.TryCreate(hook, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url
-                : throw new OptionsException("the webhook must be an http:// or https:// URL"),
+            Receivers = AlertSettings.Read(Text),
             LogLevel = LogLevels.Find(Flag("debug") ? "debug" : level) ?? throw new OptionsException(
                 $"unknown log level '{level}': use one of {string.Join(", ", LogLevels.Names)}"),
             LogFormat = format switch
@@ -276,7 +287,8 @@ public sealed class CommandLine
             if (conflicts.Count > 0) throw new OptionsException($"the following directives are specified both {where} and in the configuration file: {string.Join(", ", conflicts)}");
         }
 
-        static string Show(string key, string[] values) => key == "hosts" ? $"[{string.Join(' ', values)}]" : string.Join(' ', values);
+        static string Show(string key, string[] values) => AlertSettings.IsSecret(key) ? "hidden"
+            : key == "hosts" ? $"[{string.Join(' ', values)}]" : string.Join(' ', values);
     }
 
     /// <summary>A setting's values from the flags, or else from the environment.</summary>

@@ -33,6 +33,7 @@ internal sealed class ConfigFile
 
     private static string[] TextsOf(string path, JsonProperty property) => property.Value.ValueKind switch
     {
+        _ when property.Name == Alerts.AlertSettings.Receivers => [property.Value.GetRawText()],
         JsonValueKind.String => [property.Value.GetString()!],
         JsonValueKind.True => ["true"],
         JsonValueKind.False => ["false"],

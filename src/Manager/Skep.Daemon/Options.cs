@@ -1,6 +1,7 @@
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Logging;
+using Skep.Daemon.Alerts;
 
 namespace Skep.Daemon;
 
@@ -23,8 +24,8 @@ public sealed record Options
     /// <summary>Where webhooks of repositories are taken; null when they are not.</summary>
     public IPEndPoint? HookAddress { get; init; }
 
-    /// <summary>Where reports of faults are posted; null for nowhere.</summary>
-    public Uri? Webhook { get; init; }
+    /// <summary>Where alerts are sent.</summary>
+    public IReadOnlyList<ReceiverSettings> Receivers { get; init; } = [];
 
     /// <summary>The page for people; null when it is not served.</summary>
     public DashboardSettings? Dashboard { get; init; }

@@ -8,10 +8,10 @@ using Skep.Api.Routing;
 using Skep.Api.Swarm.Figures;
 using Skep.Api.Swarm.View;
 using Skep.Daemon;
+using Skep.Daemon.Alerts;
 using Skep.Daemon.Swarm;
 using Skep.Errands.Faults;
 using Skep.History;
-using Skep.View.Health;
 
 OpenFileLimit.Raise();
 if (args is [StandIn.Command])
@@ -48,23 +48,20 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         using var memory = new IdleMemory(TimeProvider.System);
         using var engine = new EngineClient(options.Engine);
         await using var history = new ClusterHistory(DataDirectory.HistoryOf(options.DataDir), TimeProvider.System, logs.CreateLogger<ClusterHistory>());
-        using var webhook = options.Webhook is { } url ? new Receiver(url) : null;
+        using var http = Receiver.CreateClient();
         SwarmLifecycle? manager = null;
         var serviceLogs = new ServiceLogs(() => manager?.Logs);
         var verdict = new CurrentHealth(() => manager, TimeProvider.System);
-        var faults = webhook is null ? null : new FaultOutlet(webhook, new RecentFailures(), (store, names, end) => FaultReasons.OfAsync(store, TaskWords.Of(serviceLogs, TimeProvider.System), names, DateTimeOffset.UtcNow, end, manager?.Status))
-        {
-            Problems = () => verdict.Get()?.HealthReport.Problems.Select(problem => new HealthProblem(
-                problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes",
-                !problem.Remedy.IsEmpty ? $"{problem.Text}\n→ {problem.Remedy}" : problem.Text,
-                problem.Subject.Kind is SubjectKind.Node or SubjectKind.Managers)).ToList(),
-        };
+        var agents = new Skep.Api.Swarm.Automation.LoggedLoads(serviceLogs, TimeProvider.System);
+        var alerts = new AlertSource(verdict.Get, agents, TaskWords.Of(serviceLogs, TimeProvider.System), TimeProvider.System);
+        var faults = options.Receivers.Count == 0 ? null
+            : new FaultOutlet(alerts, [.. options.Receivers.Select(receiver => new Receiver(receiver.Subscription, receiver.Url, http))]);
         history.Happened += entry =>
         {
-            if (entry is { Kind: "task", What: "failed" })
-                faults?.Failures.Note(entry.Name, entry.At);
+            if (faults is not null && entry is { Kind: "task", What: "failed" })
+                alerts.Failures.Note(entry.Name, entry.At);
         };
-        using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
+        using var loads = new LoadSource(agents);
         var (tls, users) = (options.Tls?.Load(), new Skep.Api.Access.ReplicatedUsers(() => manager?.Manager, TimeProvider.System));
         tls?.Users = users;
         var skep = new SkepProgram(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString(),

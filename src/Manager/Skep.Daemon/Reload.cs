@@ -1,5 +1,7 @@
 using Skep.Api.Hosting;
 using Skep.Api.Logging;
+using Skep.Daemon.Alerts;
+using Skep.Errands.Faults;
 
 namespace Skep.Daemon;
 
@@ -27,6 +29,9 @@ internal sealed class Reload(Options started, Func<Options> read, LogLevelSwitch
         }
     }
 
+    private bool HasChanged(Options now, Func<ReceiverSettings, bool> which) => !now.Receivers.Where(which)
+        .SequenceEqual(started.Receivers.Where(which), EqualityComparer<ReceiverSettings>.Create((one, other) => one!.IsSameAs(other!)));
+
     private List<string> NeedRestart(Options now) =>
     [
         .. new (string Name, bool HasChanged)[]
@@ -38,7 +43,8 @@ internal sealed class Reload(Options started, Func<Options> read, LogLevelSwitch
             ("hook-addr", !Equals(now.HookAddress, started.HookAddress)),
             ("metrics-addr", !Equals(now.MetricsAddress, started.MetricsAddress)),
             ("dashboard", now.Dashboard != started.Dashboard),
-            ("webhook", now.Webhook != started.Webhook),
+            ("webhook", HasChanged(now, receiver => receiver.Subscription.Name == Subscription.Webhook)),
+            ("receivers", HasChanged(now, receiver => receiver.Subscription.Name != Subscription.Webhook)),
             ("log-format", now.LogFormat != started.LogFormat),
         }.Where(setting => setting.HasChanged).Select(setting => setting.Name),
     ];

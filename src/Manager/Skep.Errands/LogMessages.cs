@@ -19,7 +19,8 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Information, "manager {ManagerId} at {Address} is reachable again")] public static partial void ManagerHeardAgain(this ILogger logger, string managerId, string address);
     [LoggerMessage(LogLevel.Warning, "manager {ManagerId} at {Address} is unreachable; if this lasts, run skep doctor")]
     public static partial void ManagerUnreachable(this ILogger logger, string managerId, string address);
-    [LoggerMessage(LogLevel.Warning,
-        "the webhook at {Host} did not accept an alert: {Reason}; giving up on this alert: {Report}")]
-    public static partial void WebhookFailed(this ILogger logger, string host, string reason, string report);
+    [LoggerMessage(LogLevel.Warning, "{Failure}; retrying")]
+    public static partial void AlertNotDelivered(this ILogger logger, string failure);
+    [LoggerMessage(LogLevel.Warning, "giving up on this alert for the receiver '{Receiver}': {Report}")]
+    public static partial void AlertDropped(this ILogger logger, string receiver, string report);
 }

@@ -65,7 +65,7 @@ public static partial class ClusterFile
             EngineVersion = Text("engine"),
             EngineRepository =
                 Text(EngineSource.Key) is { } source ? reader.Try(root[EngineSource.Key], () => EngineSource.UrlOf(source)) : null,
-            Settings = root.GetValueOrDefault("settings") is { } settings ? reader.Texts(settings) : null,
+            Settings = root.GetValueOrDefault("settings") is { } settings ? SettingsOf(settings, reader) : null,
             Tls = tls switch { "managers" => TlsPlaces.Managers, "all" => TlsPlaces.All, _ => TlsPlaces.None },
             RemovesTls = tls == "none",
             MachineTag = Text("machines"),

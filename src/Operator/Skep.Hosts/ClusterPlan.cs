@@ -139,12 +139,13 @@ public static class ClusterPlan
     /// <summary>The settings that a manager's skepd is to have; null to leave its file alone.</summary>
     internal static IReadOnlyDictionary<string, string>? SettingsFor(ClusterSpec spec, HostFacts facts)
     {
+        var wanted = AlertSettings.For(spec, facts);
         // The certificates come from the cluster, so they follow when it exists.
         if (spec is { Access: null, Tls: not TlsPlaces.None })
-            return facts.SkepdTls is null ? spec.Settings : null;
+            return facts.SkepdTls is null ? wanted : null;
         if (spec.Access is null)
-            return spec.Settings ?? (facts.SkepdTls is null ? null : new Dictionary<string, string>());
-        var settings = new Dictionary<string, string>(spec.Settings ?? new Dictionary<string, string>())
+            return wanted ?? (facts.SkepdTls is null ? null : new Dictionary<string, string>());
+        var settings = new Dictionary<string, string>(wanted ?? new Dictionary<string, string>())
         {
             ["tlsverify"] = "true",
             ["tlscacert"] = "/etc/skep/tls/people.pem",
@@ -165,6 +166,7 @@ public static class ClusterPlan
         return json.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n";
 
         static JsonNode? Value(string key, string value) => value is "true" or "false" ? JsonValue.Create(value == "true")
+            : key == AlertSettings.Receivers ? JsonNode.Parse(value)
             : key == "hosts" ? new JsonArray([.. value.Split(',', StringSplitOptions.TrimEntries).Select(host => (JsonNode)host)])
             : JsonValue.Create(value);
     }

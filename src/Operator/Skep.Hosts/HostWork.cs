@@ -155,8 +155,9 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
 
     private Task<string> SendSettingsAsync(HostSpec host, HostFacts facts, string[] arguments, CancellationToken cancellation)
     {
-        var settings = ClusterPlan.SettingsText(ClusterPlan.SettingsFor(spec, facts)!);
-        return ssh.SendAsync(host.Target, HostScript.ConfigureSkepd, arguments, settings, cancellation);
+        var settings = ClusterPlan.SettingsFor(spec, facts)!;
+        AlertSettings.RequireSupport(settings, facts.SkepVersion);
+        return ssh.SendAsync(host.Target, HostScript.ConfigureSkepd, arguments, ClusterPlan.SettingsText(settings), cancellation);
     }
 
     private async Task ConfigureAsync(HostChange change, HostFacts facts, ManagerLink? managers, CancellationToken cancellation)
@@ -241,6 +242,11 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             throw new CommandException(
                 $"cluster.yaml requires skepd {upgrade.To}, but the packages on this machine are "
                 + $"{packages?.Version ?? "missing"}. Pass the right folder with --packages");
+        AlertSettings.RequireSupport(spec.Settings, upgrade.To);
+        // The host's file may still have the receivers.
+        if (upgrade.IsBack && AlertSettings.IsOlder(upgrade.To)
+            && ClusterPlan.SettingsFor(spec, facts) is { } settings && !ClusterPlan.HasSettings(facts, settings))
+            await ConfigureAsync(upgrade, facts, managers, cancellation);
         if (spec.Between is null)
             await InstallSkepdAsync(upgrade.Host.Target, facts, cancellation);
         else

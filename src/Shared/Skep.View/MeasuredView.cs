@@ -11,23 +11,13 @@ public sealed class MeasuredView(IClusterView view, IUsageView usage) : ICluster
     /// <summary>Longer lists are not sorted by what is used.</summary>
     private const int MostSorted = 10 * RowQuery.MaxTake;
 
-    private const int MostFullDisks = 5;
-
     public async Task<Overview> OverviewAsync(string? after, CancellationToken cancellation)
     {
         var overview = await view.OverviewAsync(after, cancellation);
         // The first screen waits for no figures.
         if (usage.NowAsync(cancellation) is not { IsCompletedSuccessfully: true } figures)
             return overview;
-        var full = new List<Problem>();
-        foreach (var (id, used) in (await figures).Nodes.Where(node =>
-            node.Value.Disk / node.Value.DiskLimit >= DataProblems.FullDisk)
-            .OrderBy(node => node.Value.DiskLimit - node.Value.Disk).Take(MostFullDisks))
-            full.AddRange((await view.NodesAsync(new RowQuery { Node = id }, cancellation)).Rows.Select(node =>
-                DataProblems.FullDiskOf(node, used)));
-        return full.Count == 0
-            ? overview
-            : overview with { Health = overview.Problems.Count == 0 ? "warning" : overview.Health, Problems = [.. overview.Problems, .. full], ProblemsTotal = overview.ProblemsTotal + full.Count };
+        return await FillingDisks.AddToAsync(overview, await figures, view, cancellation);
     }
 
     /// <summary>A node is the fuller the less it has left.</summary>

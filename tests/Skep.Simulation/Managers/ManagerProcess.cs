@@ -52,10 +52,7 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
             Errands = new(
                 Loads: new SimulatedLoads(world, host.Random, skepd.Time),
                 Repositories: new SimulatedRepository(world, host.Random, skepd.Time),
-                Faults: new FaultOutlet(
-                    new ReportReceiver(world, world.Reports, host.Random, skepd.Time),
-                    new RecentFailures(),
-                    (_, _, _) => Task.FromResult<IReadOnlyList<string>>([]))),
+                Faults: new FaultOutlet(new StateAlerts(), [new ReportReceiver(world, world.Reports, host.Random, skepd.Time)])),
         });
         Leader = new LeaderService(Service);
         Service.Failed += fault => world.Loop.Fail("managers do not stop by themselves", $"{host.Name}: {fault}");

@@ -7,10 +7,11 @@ namespace Skep.Simulation.Managers;
 /// <param name="time">The clock of the manager that posts.</param>
 internal sealed class ReportReceiver(World world, Dictionary<string, string> taken, Random random, TimeProvider time) : IReceiver
 {
-    public string Host => "chat";
+    public Subscription Subscription { get; } = new(Subscription.Webhook);
 
-    public async Task<string?> PostAsync(FaultReport report, CancellationToken cancellation)
+    public async Task<DeliveryFailure?> PostAsync(Notification notification, CancellationToken cancellation)
     {
+        var report = (FaultReport)notification;
         await Task.Delay(TimeSpan.FromMilliseconds(random.Next(1, 3000)), time, cancellation);
         if (random.NextDouble() < 0.2)
             return Refuse("it answers 503");
@@ -19,9 +20,9 @@ internal sealed class ReportReceiver(World world, Dictionary<string, string> tak
         return random.NextDouble() < 0.1 ? Refuse("its answer is lost") : null;
     }
 
-    private string Refuse(string reason)
+    private DeliveryFailure Refuse(string reason)
     {
         world.Faults.Add("report not taken");
-        return reason;
+        return new(reason);
     }
 }

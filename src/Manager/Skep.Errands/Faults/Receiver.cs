@@ -1,83 +1,80 @@
+using System.Net;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace Skep.Errands.Faults;
 
-/// <summary>Who gets the reports. Many chat programs take a body of one form only, and the host of the URL tells which.</summary>
-public sealed class Receiver : IReceiver, IDisposable
+/// <summary>Sends notifications over HTTP.</summary>
+/// <param name="url">A secret. Even its host may have a token.</param>
+/// <param name="client">From <see cref="CreateClient"/>.</param>
+public sealed class Receiver(Subscription subscription, Uri url, HttpClient client) : IReceiver
 {
-    /// <summary>Discord refuses longer messages, and Google Chat takes twice as much.</summary>
-    private const int LongestMessage = 2000;
+    private const string AlertmanagerPath = "/api/v2/alerts";
 
-    private readonly Uri _url;
+    public Subscription Subscription => subscription;
 
-    // After a redirect, .NET would repeat the POST as a GET without a body, which a login page answers with 200.
-    private readonly HttpClient _client = new(new SocketsHttpHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(10) };
+    /// <summary>After a redirect, .NET would repeat the POST as a GET without a body, which a login page answers with 200.</summary>
+    public static HttpClient CreateClient() =>
+        new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, PooledConnectionLifetime = TimeSpan.FromMinutes(10) })
+        {
+            Timeout = TimeSpan.FromSeconds(10),
+        };
 
-    /// <param name="url">It may hold a token, so only its host may be shown.</param>
-    public Receiver(Uri url)
+    /// <summary>Sends an alert that says that it is a test, or a heartbeat.</summary>
+    public Task<DeliveryFailure?> TryAsync(DateTimeOffset now, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(url);
-        _url = url;
+        var text = $"This is a test of skepd on {Environment.MachineName}. Alerts will arrive here.";
+        var alert = new Alert("node", Environment.MachineName, "test", text) { Projects = subscription.Projects };
+        return PostAsync(subscription.Format switch
+        {
+            ReceiverFormat.Alertmanager => new AlertBatch("test", subscription, now, [new(alert, now, EndedAt: null)]),
+            ReceiverFormat.Heartbeat => new Heartbeat(),
+            _ => new FaultReport(text, "test", [], 0, now, "test"),
+        }, cancellation);
     }
 
-    public string Host => _url.Host;
-
-    /// <summary>Posts a report that says that it is a test. Returns why it was not delivered; null if it was.</summary>
-    public Task<string?> TryAsync(DateTimeOffset now, CancellationToken cancellation) =>
-        PostAsync(new FaultReport($"This is a test of skepd on {Environment.MachineName}. Alerts will arrive here.", "test", [], 0, now, "test"), cancellation);
-
-    public async Task<string?> PostAsync(FaultReport report, CancellationToken cancellation)
+    public async Task<DeliveryFailure?> PostAsync(Notification notification, CancellationToken cancellation)
     {
         try
         {
-            // With its length, because small servers take no body in chunks.
-            using var body = new ByteArrayContent(BodyOf(report, _url)) { Headers = { ContentType = new("application/json") } };
-            using var answer = await _client.PostAsync(_url, body, cancellation);
-            var hint = (int)answer.StatusCode / 100 == 3 ? ", a redirect, which is not followed. Use the final URL" : "";
-            return answer.IsSuccessStatusCode ? null : $"it answers with HTTP status {(int)answer.StatusCode}{hint}";
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
-        {
-            return e is TaskCanceledException ? "it does not answer" : e.Message;
-        }
-    }
-
-    internal static byte[] BodyOf(FaultReport report, Uri url)
-    {
-        var text = report.Text.Length <= LongestMessage ? report.Text : report.Text[..(LongestMessage - 1)] + "…";
-        var message = url.Host switch
-        {
-            // Both read angle brackets as links and mentions, and a task's log may quote a stranger.
-            "hooks.slack.com" => new JsonObject { ["text"] = new StringBuilder(text).Replace("&", "&amp;").Replace("<", "&lt;").Replace(">", "&gt;").ToString() },
-            "chat.googleapis.com" => new JsonObject { ["text"] = text.Replace('<', '‹').Replace('>', '›') },
-            var host when IsOf($".{host}", "discord.com") || IsOf($".{host}", "discordapp.com") =>
-                new JsonObject { ["content"] = text, ["allowed_mentions"] = new JsonObject { ["parse"] = new JsonArray() } },
-            var host when IsOf(host, "logic.azure.com") || IsOf(host, "powerplatform.com") || IsOf(host, "webhook.office.com") => Card(text),
-            _ => null,
-        };
-        return message is null ? JsonSerializer.SerializeToUtf8Bytes(report, FaultJson.Default.FaultReport) : Encoding.UTF8.GetBytes(message.ToJsonString());
-    }
-
-    public void Dispose() => _client.Dispose();
-
-    private static bool IsOf(string host, string domain) => host.EndsWith($".{domain}", StringComparison.Ordinal);
-
-    /// <summary>What Microsoft Teams shows. A workflow answers with success to any other body too, and shows nothing.</summary>
-    private static JsonObject Card(string text) => new()
-    {
-        ["type"] = "message",
-        ["attachments"] = new JsonArray(new JsonObject
-        {
-            ["contentType"] = "application/vnd.microsoft.card.adaptive",
-            ["content"] = new JsonObject
+            using var request = RequestFor(notification);
+            if (url.UserInfo.Length > 0)
             {
-                ["type"] = "AdaptiveCard",
-                ["version"] = "1.4",
-                // A single line break is none in a card.
-                ["body"] = new JsonArray([.. text.Split('\n').Select(line => new JsonObject { ["type"] = "TextBlock", ["text"] = line, ["wrap"] = true })]),
-            },
-        }),
+                var login = Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo));
+                request.Headers.Authorization = new("Basic", Convert.ToBase64String(login));
+            }
+            using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            var hint = (int)answer.StatusCode / 100 == 3 ? ", a redirect, which is not followed. Use the final URL" : "";
+            return answer.IsSuccessStatusCode ? null : new($"it answers with HTTP status {(int)answer.StatusCode}{hint}",
+                answer.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden
+                    or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableContent);
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // The exception's message names the host.
+            return new((e as HttpRequestException)?.HttpRequestError switch
+            {
+                null => "it does not answer",
+                HttpRequestError.NameResolutionError => "its host name does not resolve",
+                HttpRequestError.ConnectionError => "the connection is refused, or the host is unreachable",
+                HttpRequestError.SecureConnectionError => "the TLS handshake fails. Check its certificate",
+                HttpRequestError.ProxyTunnelError => "the HTTP proxy does not connect to it",
+                _ => "it closes the connection, or its answer is not HTTP",
+            });
+        }
+    }
+
+    /// <summary>With its length, because small servers take no body in chunks.</summary>
+    private static HttpRequestMessage Post(Uri to, byte[] body) =>
+        new(HttpMethod.Post, to) { Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } } };
+
+    private HttpRequestMessage RequestFor(Notification notification) => notification switch
+    {
+        FaultReport report => Post(url, ChatFormats.BodyOf(report, url)),
+        AlertBatch batch => Post(AlertsUrl(), Encoding.UTF8.GetBytes(batch.ToJson().ToJsonString())),
+        _ => new(HttpMethod.Get, url),
     };
+
+    private Uri AlertsUrl() => url.AbsolutePath.EndsWith(AlertmanagerPath, StringComparison.Ordinal)
+        ? url
+        : new UriBuilder(url) { Path = url.AbsolutePath.TrimEnd('/') + AlertmanagerPath }.Uri;
 }

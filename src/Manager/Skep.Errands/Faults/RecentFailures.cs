@@ -24,7 +24,7 @@ public sealed class RecentFailures
         }
     }
 
-    internal IReadOnlyList<Fault> Flapping(DateTimeOffset now)
+    public IReadOnlyList<Fault> Flapping(DateTimeOffset now)
     {
         lock (_lock)
         {

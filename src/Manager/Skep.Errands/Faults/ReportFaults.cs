@@ -1,21 +1,30 @@
-using System.Globalization;
 using Google.Protobuf;
 
 namespace Skep.Errands.Faults;
 
+/// <summary>Where alerts come from, and where they go.</summary>
+public sealed record FaultOutlet(IAlertSource Source, IReadOnlyList<IReceiver> Receivers);
+
 /// <summary>
-/// Looks for faults every few seconds, and posts reports of them. What is to be told stands in the record before it is posted, and what was told after that: so the next leader posts
-/// what this one may not have, with the same id.
+/// Checks for problems every few seconds, and sends what <see cref="AlertLedger"/> decides. A report is in the record
+/// before it is posted, so the next leader repeats it with the same ID. A run waits for no receiver: it starts one
+/// request for each, and a later run collects the answer.
 /// </summary>
 public sealed class ReportFaults(FaultOutlet outlet, TimeProvider time, ILogger logger) : IErrand
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_answerInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_resendInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long a report is worth another try.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>A report that its receiver rejects holds up the next ones only for so long.</summary>
+    private static readonly TimeSpan s_rejectionPeriod = TimeSpan.FromMinutes(2);
 
-    private FaultReports? _reports;
+    private readonly Sender[] _senders = [.. outlet.Receivers.Select(receiver => new Sender(receiver))];
+    private AlertLedger? _ledger;
+    private string _cluster = "";
+    private long? _checkedAt;
     private ByteString _saved = ByteString.Empty;
+    private bool _hasChanges;
 
     public string Name => "reporting faults";
 
@@ -24,54 +33,101 @@ public sealed class ReportFaults(FaultOutlet outlet, TimeProvider time, ILogger 
     public async Task<TimeSpan> RunAsync(ErrandRun run)
     {
         ArgumentNullException.ThrowIfNull(run);
-        _reports ??= FaultReports.After(_saved = run.Record);
-        var now = time.GetUtcNow();
-        var problems = outlet.Problems();
-        IReadOnlyList<Fault> faults = [.. run.Store.Read(Fault.In), .. outlet.Failures.Flapping(now)];
-        await _reports.LookAsync(problems is null ? faults : Fault.Judged(faults, problems), now, names => outlet.Why(run.Store, names, run.Ending), problems);
-        await SaveAsync(run, _reports);
-        while (_reports.Waiting is [var report, ..])
+        _ledger ??= new(_saved = run.Record, [.. outlet.Receivers.Select(receiver => receiver.Subscription)]);
+        var isCheckDue = HasPassed(s_checkInterval, _checkedAt);
+        if (isCheckDue)
         {
-            run.Tell(string.Create(CultureInfo.InvariantCulture,
-                $"{_reports.Waiting.Count} alerts queued for {outlet.Receiver.Host}"));
-            if (await outlet.Receiver.PostAsync(report, run.Ending) is { } failure)
-            {
-                if (now - report.At < Patience)
-                    throw new ErrandException($"{outlet.Receiver.Host} did not accept an alert: {failure}");
-                logger.WebhookFailed(outlet.Receiver.Host, failure, report.Text);
-            }
-            _reports.Done(report);
-            await SaveAsync(run, _reports);
+            var began = time.GetTimestamp();
+            if (await outlet.Source.ReadAsync(run.Store, run.Ending) is not { } present)
+                return s_checkInterval;
+            _ledger.Observe(present.Alerts, time.GetUtcNow());
+            (_cluster, _checkedAt, _hasChanges) = (present.Cluster, began, true);
         }
-        run.Tell("");
-        return Interval;
+
+        var due = new List<(Sender, Notification)>();
+        foreach (var sender in _senders)
+        {
+            await CollectAsync(sender, _ledger);
+            if (sender.Request is not null || (sender.Failure is not null && !isCheckDue))
+                continue;
+            if (NextFor(sender, _ledger) is { } notification)
+                due.Add((sender, notification));
+            else
+                sender.Failure = null;
+        }
+        _hasChanges |= due.Count > 0;
+        await SaveAsync(run, _ledger);
+        foreach (var (sender, notification) in due)
+            sender.Request = (notification, sender.Receiver.PostAsync(notification, run.Ending));
+
+        if (_senders.Select(sender => sender.Failure).OfType<string>().ToList() is [_, ..] failures)
+            run.ReportFailure(string.Join("; ", failures), isNew: isCheckDue);
+        var untilCheck = s_checkInterval - time.GetElapsedTime(_checkedAt!.Value);
+        return untilCheck < s_answerInterval || Array.Exists(_senders, sender => sender.Request is not null)
+            ? s_answerInterval
+            : untilCheck;
     }
 
-    /// <summary>While some managers know no records, a new leader may tell again what was told.</summary>
-    private async Task SaveAsync(ErrandRun run, FaultReports reports)
+    private bool HasPassed(TimeSpan interval, long? since) => since is not { } then || time.GetElapsedTime(then) >= interval;
+
+    private Notification? NextFor(Sender sender, AlertLedger ledger)
     {
-        var content = reports.ToRecord();
-        if (content == _saved || !run.HasRecord)
-            return;
-        await run.RecordAsync(content);
-        _saved = content;
+        var (receiver, isResendDue) = (sender.Receiver.Subscription, HasPassed(s_resendInterval, sender.DeliveredAt));
+        return receiver.Format switch
+        {
+            ReceiverFormat.Heartbeat => isResendDue ? new Heartbeat() : null,
+            ReceiverFormat.Alertmanager => ledger.NextBatch(receiver, _cluster, isResendDue, time.GetUtcNow()),
+            _ => ledger.NextReport(receiver, time.GetUtcNow()),
+        };
     }
-}
 
-/// <summary>Where reports go, and what they tell beside the state.</summary>
-/// <param name="Why">Says in sentences why services and tasks of these names do not run.</param>
-public sealed record FaultOutlet(IReceiver Receiver, RecentFailures Failures, Func<StateStore, IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<string>>> Why)
-{
-    /// <summary>Those of the verdict on health; null if there is no verdict.</summary>
-    public Func<IReadOnlyList<HealthProblem>?> Problems { get; init; } = () => null;
-}
+    private async Task CollectAsync(Sender sender, AlertLedger ledger)
+    {
+        if (sender.Request is not (var notification, { IsCompleted: true } answer))
+            return;
+        var receiver = sender.Receiver.Subscription;
+        (sender.Request, _hasChanges) = (null, true);
+        if (await answer is not { } failure)
+        {
+            (sender.Failure, sender.DeliveredAt) = (null, time.GetTimestamp());
+            ledger.Done(receiver, notification);
+            return;
+        }
+        var what = notification is Heartbeat ? "the heartbeat" : "an alert";
+        var text = $"the receiver '{receiver.Name}' did not accept {what}: {failure.Reason}";
+        if (text != sender.Failure)
+            logger.AlertNotDelivered(text);
+        (sender.Failure, sender.DeliveredAt) = (text, null);
+        if (notification is FaultReport report
+            && TrackedAlert.Between(report.At, time.GetUtcNow()) >= (failure.IsRejected ? s_rejectionPeriod : AlertLedger.RetryPeriod))
+        {
+            logger.AlertDropped(receiver.Name, report.Text);
+            ledger.Done(receiver, report);
+        }
+    }
 
-/// <summary>Who gets the reports.</summary>
-public interface IReceiver
-{
-    /// <summary>Its name for people.</summary>
-    string Host { get; }
+    /// <summary>Without a record, alerts still go out, and a new leader may repeat them.</summary>
+    private async Task SaveAsync(ErrandRun run, AlertLedger ledger)
+    {
+        if (_hasChanges && run.HasRecord && ledger.ToRecord() is { Length: <= ErrandRun.MaxRecordBytes } content && content != _saved)
+        {
+            await run.RecordAsync(content);
+            _saved = content;
+        }
+        _hasChanges = false;
+    }
 
-    /// <summary>Returns why a report was not delivered; null if it was.</summary>
-    Task<string?> PostAsync(FaultReport report, CancellationToken cancellation);
+    private sealed class Sender(IReceiver receiver)
+    {
+        public IReceiver Receiver => receiver;
+
+        /// <summary>Null if none is on its way. It ends with the term.</summary>
+        public (Notification Notification, Task<DeliveryFailure?> Answer)? Request { get; set; }
+
+        /// <summary>Why the last request failed; null if it succeeded.</summary>
+        public string? Failure { get; set; }
+
+        /// <summary>When the last request succeeded; null if it failed.</summary>
+        public long? DeliveredAt { get; set; }
+    }
 }

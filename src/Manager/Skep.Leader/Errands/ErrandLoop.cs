@@ -40,8 +40,12 @@ internal sealed class ErrandLoop(IErrand errand, StateStore store, Func<Input, C
         var (began, told) = (time.GetTimestamp(), "");
         try
         {
-            var next = await errand.RunAsync(new ErrandRun(errand.Name, store, submit, progress => Status = Status with { Progress = told = progress }, ending));
-            Status = new(errand.Name, told, 0, "", null);
+            var run = new ErrandRun(errand.Name, store, submit, progress => Status = Status with { Progress = told = progress }, ending);
+            var next = await errand.RunAsync(run);
+            if (run.Failure is not var (reason, isNew))
+                Status = new(errand.Name, told, 0, "", null);
+            else if (isNew || Status.Failures == 0)
+                CountFailure(reason);
             return next;
         }
         catch (LeadershipLostException)
@@ -51,8 +55,7 @@ internal sealed class ErrandLoop(IErrand errand, StateStore store, Func<Input, C
         }
         catch (Exception e) when (!ending.IsCancellationRequested)
         {
-            Status = new(errand.Name, "", Status.Failures + 1, e.Message, Status.FailsSince ?? time.GetUtcNow());
-            ErrandMetrics.Failures.Add(1, new KeyValuePair<string, object?>("errand", errand.Name));
+            CountFailure(e.Message);
             // What is nobody's refusal is a fault in the errand: whoever runs it tells of it.
             if (e is not (ErrandException or ControlException))
                 throw;
@@ -63,6 +66,12 @@ internal sealed class ErrandLoop(IErrand errand, StateStore store, Func<Input, C
         {
             ErrandMetrics.Seconds.Record(time.GetElapsedTime(began).TotalSeconds, new KeyValuePair<string, object?>("errand", errand.Name));
         }
+    }
+
+    private void CountFailure(string reason)
+    {
+        Status = new(errand.Name, "", Status.Failures + 1, reason, Status.FailsSince ?? time.GetUtcNow());
+        ErrandMetrics.Failures.Add(1, new KeyValuePair<string, object?>("errand", errand.Name));
     }
 
     private static TimeSpan PauseAfter(int failures) => failures > 9 ? LongestPause : FirstPause * Math.Min(1 << (failures - 1), LongestPause / FirstPause);

@@ -5,6 +5,9 @@ namespace Skep.Leader.Errands;
 /// <summary>One run of an errand: the state that it sees, and what it may change.</summary>
 public sealed class ErrandRun
 {
+    /// <summary>A log entry holds 16 MiB, and every manager keeps the record in memory.</summary>
+    public const int MaxRecordBytes = 1 << 20;
+
     private readonly string _name;
     private readonly Func<Input, CancellationToken, Task<object?>> _submit;
     private readonly Action<string> _tell;
@@ -23,6 +26,13 @@ public sealed class ErrandRun
 
     /// <summary>Whether all managers know records. During an upgrade, some may not.</summary>
     public bool HasRecord => Store.Read(state => state.SharedFormat) >= Formats.Of(Mutation.KindOneofCase.PutErrandRecord);
+
+    /// <summary>See <see cref="ReportFailure"/>.</summary>
+    internal (string Reason, bool IsNew)? Failure { get; private set; }
+
+    /// <summary>Shows the job as failing, as an <see cref="ErrandException"/> does, but does not delay its next run.</summary>
+    /// <param name="isNew">Whether it counts as another failure.</param>
+    public void ReportFailure(string reason, bool isNew) => Failure = (reason, isNew);
 
     /// <summary>Replaces the record; an empty one is removed. When this completes, every later leader knows it.</summary>
     public Task RecordAsync(ByteString content) => SubmitAsync(new RecordErrand(new ErrandRecord { Id = _name, Content = content }));

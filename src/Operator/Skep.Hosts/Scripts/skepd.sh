@@ -29,7 +29,7 @@ certify_skepd() {
 # Standard input is the new settings file. With "check" as $1 it is only validated.
 configure_skepd() {
     mkdir -p /etc/skep
-    cat >/etc/skep/skepd.json.new
+    (umask 077; cat >/etc/skep/skepd.json.new) # the URLs of receivers are secrets
     log=$(skepd --config /etc/skep/skepd.json.new --validate 2>&1) || fail "skepd rejected the settings for this host: $log"
     [ -z "$1" ] || { rm /etc/skep/skepd.json.new; exit 0; }
     mv /etc/skep/skepd.json.new /etc/skep/skepd.json

@@ -5,6 +5,7 @@ using Skep.Leader.Errands;
 using Skep.Operations.GitOps;
 using Skep.Planning.Projects;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Operations.Monitoring;
 
@@ -91,6 +92,11 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
         var services = await api.Services.ListWithStatusAsync(cancellation);
         var (view, swarm) = (await ClusterViews.OpenAsync(api, cancellation, isFresh: true), await api.Swarm.GetAsync(cancellation));
         var verdict = await view.OverviewAsync(null, cancellation);
+        if (services.Any(service => service.Spec.Name == UsageNotes.Service))
+        {
+            using var agents = new AgentUsage(api, view, TimeProvider.System) { Limit = TimeSpan.FromSeconds(3) };
+            verdict = await FillingDisks.AddToAsync(verdict, await agents.NowAsync(cancellation), view, cancellation);
+        }
         return new(await api.Nodes.ListAsync(cancellation), services, await ErrandsAsync(api, cancellation),
             StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {

@@ -26,9 +26,6 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
 
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(20);
 
-    /// <summary>Silent nodes are not waited for.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
-
     /// <summary>Older notes are of agents that run no more.</summary>
     private static readonly TimeSpan Old = TimeSpan.FromMinutes(3);
 
@@ -38,6 +35,9 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
     private Task<ClusterUsage>? _next;
     private long _asked;
     private TimeSpan _keep = Age;
+
+    /// <summary>How long logs are read. Silent nodes are not waited for.</summary>
+    public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(10);
 
     public Task<ClusterUsage> NowAsync(CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using Skep.Sample;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
@@ -85,6 +86,16 @@ public sealed class UsageTests
         var overview = await new MeasuredView(view, new OneMinute(new(Noon, node.Id, Node with { Disk = taken, DiskLimit = 100 }, []))).OverviewAsync(null, default);
         Assert.Equal(problems, overview.Problems.Count(problem =>
             problem.Text.StartsWith($"The disk of {node.Name} is {taken} % full", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(89, null)]
+    [InlineData(90, Severity.Warning)]
+    [InlineData(98, Severity.Critical)]
+    public async Task A_filling_disk_is_a_problem_before_it_is_full(int taken, Severity? severity)
+    {
+        var node = (await new SampleView(Scenes.Make("five")).NodesAsync(new RowQuery(), default)).Rows[1];
+        Assert.Equal(severity, FillingDisks.ProblemOf(node, Node with { Disk = taken, DiskLimit = 100 })?.Severity);
     }
 
     private static NodeMinute Minute(string node, int minute, params (string Service, string Task, double Cores)[] tasks) =>

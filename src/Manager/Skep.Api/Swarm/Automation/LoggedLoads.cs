@@ -15,7 +15,10 @@ public sealed class LoggedLoads(IServiceLogs? logs, TimeProvider time)
     /// <summary>Agents write once a minute, and each reading asks all nodes.</summary>
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(25);
 
+    private static readonly TimeSpan DiskAge = TimeSpan.FromMinutes(1);
+
     private Reading? _last;
+    private (Dictionary<string, Usage> ByNode, long At)? _disks;
 
     public async Task<IReadOnlyDictionary<string, Amount>> UsageAsync(StateStore store, CancellationToken cancellation)
     {
@@ -31,6 +34,28 @@ public sealed class LoggedLoads(IServiceLogs? logs, TimeProvider time)
         }
         _last = new(used, time.GetTimestamp());
         return used;
+    }
+
+    /// <summary>
+    /// The last report of each node that has an agent, by the node's ID. It counts however old it is, because an agent
+    /// cannot write its log on a full disk.
+    /// </summary>
+    public async Task<IReadOnlyDictionary<string, Usage>> DisksAsync(StateStore store, CancellationToken cancellation)
+    {
+        if (_disks is { } last && time.GetElapsedTime(last.At) < DiskAge)
+            return last.ByNode;
+        var lines = await ReadAsync(store, UsageNotes.Service, 6, TimeSpan.MaxValue, cancellation);
+        var watched = store.Read(state => state.ServiceByName(UsageNotes.Service) is { } agents
+            ? state.Tasks.OfService(agents.Id).Where(task => task.IsWanted).Select(task => task.NodeId).ToHashSet()
+            : []);
+        var disks = (_disks?.ByNode ?? []).Where(node => watched.Contains(node.Key)).ToDictionary();
+        foreach (var node in lines.Where(line => watched.Contains(line.NodeId)).GroupBy(line => line.NodeId, line => (line.At, line.Text)))
+        {
+            if (UsageNotes.Read(node.Key, node).LastOrDefault() is { } minute)
+                disks[node.Key] = minute.Node;
+        }
+        _disks = (disks, time.GetTimestamp());
+        return disks;
     }
 
     public async Task<IReadOnlyDictionary<string, double>> RequestsAsync(StateStore store, CancellationToken cancellation)

@@ -2,7 +2,7 @@ using Skep.View;
 
 namespace Skep.Api.Swarm.View;
 
-/// <summary>The verdict on this manager's committed state, for the metrics and the webhook. It is made when they ask.</summary>
+/// <summary>The verdict on this manager's committed state, for the metrics and the alerts. It is made when they ask.</summary>
 public sealed class CurrentHealth(Func<ISwarmLifecycle?> lifecycle, TimeProvider time)
 {
     /// <summary>A verdict is kept so many times as long as it took to make.</summary>
@@ -21,13 +21,19 @@ public sealed class CurrentHealth(Func<ISwarmLifecycle?> lifecycle, TimeProvider
             if (_last is { } last && time.GetElapsedTime(last.At) < TimeSpan.FromSeconds(1) + (last.Cost * Rest))
                 return last.Health;
             var began = time.GetTimestamp();
-            var picture = new StatePicture(store.Read(state => state.Clone()), swarm.Status, time.GetUtcNow());
-            var health = new Health(picture.HealthReport, picture.ApplicationRows);
+            var state = store.Read(committed => committed.Clone());
+            var picture = new StatePicture(state, swarm.Status, time.GetUtcNow());
+            var name = ClusterName.Of(state.Cluster?.Spec?.Annotations?.Labels).Text;
+            var health = new Health(
+                picture.HealthReport, picture.ApplicationRows, name.Length > 0 ? name : picture.Cluster, picture.Nodes, picture.Services);
             _last = (health, time.GetTimestamp(), time.GetElapsedTime(began));
             return health;
         }
     }
 
     /// <param name="Applications">The worst first.</param>
-    public sealed record Health(Skep.View.Health.HealthReport HealthReport, IReadOnlyList<ApplicationRow> Applications);
+    /// <param name="Cluster">Its name, or else its ID.</param>
+    public sealed record Health(
+        Skep.View.Health.HealthReport HealthReport, IReadOnlyList<ApplicationRow> Applications, string Cluster,
+        IReadOnlyList<NodeRow> Nodes, IReadOnlyList<ServiceRow> Services);
 }
