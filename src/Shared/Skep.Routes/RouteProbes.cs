@@ -159,11 +159,13 @@ public sealed record RequestFailure(string Service, RequestCounts Counts, DateTi
     internal static RequestFailure Parse(string service, string counts, DateTimeOffset since, string[] rest) =>
         new(service, RequestCounts.Parse(counts), since)
         {
-            Traits = new((int)RouteProbes.Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1) is [_, ..] source ? source : null),
+            Traits = new((int)RouteProbes.Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1) is [_, ..] source
+                ? source : null),
             Groups = [.. rest.Skip(2).Select(RequestGroup.Parse).OfType<RequestGroup>()],
         };
 
-    internal string ToLabel() => $"{Counts} {TimeLabel.Write(Since)} {Traits.Status} {Traits.Source} {string.Join(' ', Groups)}".TrimEnd();
+    internal string ToLabel() =>
+        $"{Counts} {TimeLabel.Write(Since)} {Traits.Status} {Traits.Source} {string.Join(' ', Groups)}".TrimEnd();
 }
 
 /// <summary>What failed requests have in common.</summary>

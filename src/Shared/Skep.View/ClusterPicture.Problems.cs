@@ -78,13 +78,15 @@ public abstract partial class ClusterPicture
         List<Problem> own =
         [
             .. paused,
-            .. ServiceProblems.Of(about).Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),
+            .. ServiceProblems.Of(about)
+            .Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),
             .. ServiceProblems.OnSilentNodes(about),
             .. task.Length > 0 ? [] : PlacementOf(serviceId),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf, AddressHoldersOf)
                 .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
         ];
-        var data = new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>().Concat(Data.Of(serviceId));
+        var data = new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>()
+            .Concat(Data.Of(serviceId));
         var reported = ReportedFor(service, own).Where(problem => task.Length == 0 || problem.Subject.Id == serviceId);
         return [.. opening, .. own.Concat(reported).OrderBy(problem => problem.Earlier is not null), .. task.Length > 0 ? [] : data];
     }
@@ -102,7 +104,8 @@ public abstract partial class ClusterPicture
                 && ServiceOf(cause) is { } caller && DependenciesOf(caller).Any(other => other.Service.Id == service.Id)));
         var doubts = conditions.Where(condition => condition.State == Condition.Unknown && IsOwn(condition))
             .Select(condition => condition.Evidence).Except([ServiceProblems.NoTaskYet(service)]);
-        var others = conditions.Select(condition => condition with { Causes = [.. condition.Causes.Where(cause => Concerns(condition, cause))] });
+        var others = conditions.Select(condition =>
+            condition with { Causes = [.. condition.Causes.Where(cause => Concerns(condition, cause))] });
         return new HealthReport([.. others]).Problems
             .Concat(doubts.Select(doubt => new Problem(Cause.Status, Severity.Unknown, Subject.Of(service), doubt, Remedy.None)));
 
@@ -113,9 +116,12 @@ public abstract partial class ClusterPicture
     {
         foreach (var use in Dependencies.Of(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings))
         {
-            if (Services.FirstOrDefault(other => other.Id == use.ServiceId) is { IsJob: false } other
-                && TasksOfService(other.Id, faults: false).Rows.FirstOrDefault(task => task.IsServing()) is { } running)
-                yield return new(other, running, [use.Service, .. use.Aliases, other.Image.Split('@')[0].Split('/')[^1].Split(':')[0]]);
+            if (Services.FirstOrDefault(other => other.Id == use.ServiceId) is not { IsJob: false } other)
+                continue;
+            string[] names = [use.Service, .. use.Aliases, other.Image.Split('@')[0].Split('/')[^1].Split(':')[0]];
+            foreach (var task in TasksOfService(other.Id, faults: false).Rows.Where(task => task.IsServing())
+                .Take(Dependencies.MaxTasks))
+                yield return new(other, task, names);
         }
     }
 

@@ -42,7 +42,8 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
             _heard.Clear();
         var end = Task.Delay(patience, time, cancellation);
         var dependencies = problems.Select((problem, index) => index < MaxLocated ? problem.Dependencies.ToList() : []).ToList();
-        List<Problem> all = [.. problems, .. problems.Zip(dependencies).SelectMany(one => one.Second, (one, other) => At(one.First, other))];
+        List<Problem> all = [.. problems, .. problems.Zip(dependencies)
+            .SelectMany(one => one.Second, (one, other) => At(one.First, other))];
         while (!end.IsCompleted && all.Exists(IsNews))
         {
             if (_listening.IsCompleted)
@@ -50,12 +51,13 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
             await Task.WhenAny(_listening, end);
         }
         return [.. problems.Zip(dependencies, (problem, others) => Dependencies.Locate(
-            problem with { LastWords = LinesOf(problem) ?? problem.LastWords }, others.ConvertAll(other => (other, LinesOf(At(problem, other)) ?? []))))];
+            problem with { LastWords = LinesOf(problem) ?? problem.LastWords },
+                others.ConvertAll(other => (other, LinesOf(At(problem, other)) ?? []))))];
     }
 
     /// <summary>Stands for the log of a dependency while the problem lasts.</summary>
     private static Problem At(Problem problem, Dependency other) =>
-        problem with { LogOf = other.Task.Id, TaskError = other.Service.Id, Place = new(PathStep.Dependency, other.Service.Name) };
+        problem with { LogOf = other.Task.Id, TaskError = other.Task.Id, Place = new(PathStep.Dependency, other.Service.Name) };
 
     private IReadOnlyList<string>? LinesOf(Problem problem) =>
         problem.LogOf is not null && _heard.TryGetValue(KeyOf(problem), out var heard) ? heard.Lines : null;

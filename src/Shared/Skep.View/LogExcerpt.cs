@@ -55,9 +55,11 @@ public static partial class LogExcerpt
     [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Error();
 
-    [GeneratedRegex(@"\b(fail(ed|ure)|denied|refused|too many|cannot|can't|unable to|timed out|bad address|unreachable)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\b(fail(ed|ure)|denied|refused|too many|cannot|can't|unable to|timed out|bad address|unreachable)\b",
+        RegexOptions.IgnoreCase)]
     private static partial Regex Failure();
 
-    [GeneratedRegex(@"(?<name>://[^/:@\s]*:)[^/@\s]+(?=@)|(?<name>(password|passwd|secret|token|api_?key)=|bearer )[^\s&]+", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"(?<name>://[^/:@\s]*:)[^/@\s]+(?=@)|(?<name>(password|passwd|secret|token|api_?key)=|bearer )[^\s&]+",
+        RegexOptions.IgnoreCase)]
     private static partial Regex Credential();
 }

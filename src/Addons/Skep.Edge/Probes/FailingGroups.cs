@@ -63,7 +63,9 @@ internal sealed class FailingGroups
 
     private void Add(string by, string value, RequestCounts outcome)
     {
-        if (_groups.TryGetValue((by, value), out var known) || (outcome.Failed > 0 && _groups.Keys.Count(key => key.By == by) < MaxGroups))
-            _groups[(by, value)] = (RequestCounts.Sum([known.Counts, outcome]), outcome.Failed > 0 ? Stopwatch.GetTimestamp() : known.FailedAt);
+        if (_groups.TryGetValue((by, value), out var known)
+            || (outcome.Failed > 0 && _groups.Keys.Count(key => key.By == by) < MaxGroups))
+            _groups[(by, value)] =
+                (RequestCounts.Sum([known.Counts, outcome]), outcome.Failed > 0 ? Stopwatch.GetTimestamp() : known.FailedAt);
     }
 }

@@ -100,7 +100,8 @@ internal sealed class LinkResults
             failures[edge] = failure;
 
         // On a bad link, these alternate.
-        static bool IsOverlay(LinkFailure link) => link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
+        static bool IsOverlay(LinkFailure link) =>
+            link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
     }
 
     private void Forget(Dictionary<string, int> running)

@@ -13,7 +13,8 @@ internal sealed class RequestOutcomes
     /// <summary>A client that leaves sooner has changed its mind.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
-    private static readonly RequestCounts s_passed = new(1, 0, 0), s_error = new(1, 1, 0), s_unanswered = new(1, 0, 1), s_missing = new(1, 0, 0, 1);
+    private static readonly RequestCounts s_passed = new(1, 0, 0), s_error = new(1, 1, 0), s_unanswered = new(1, 0, 1),
+        s_missing = new(1, 0, 0, 1);
 
     private static readonly TimeSpan s_lately = TimeSpan.FromSeconds(15);
 
@@ -144,7 +145,8 @@ internal sealed class RequestOutcomes
             }
             var traits = new FailureTraits(status, failure?.Task.ToString() ?? FailureTraits.Edge);
             lock (_lock)
-                (_failed, _failedAt, _traits) = (RequestCounts.Sum([_failed, outcome]), Stopwatch.GetTimestamp(), _traits?.Intersect(traits) ?? traits);
+                (_failed, _failedAt, _traits) =
+                    (RequestCounts.Sum([_failed, outcome]), Stopwatch.GetTimestamp(), _traits?.Intersect(traits) ?? traits);
         }
 
         public ServiceRequests Take(string service)

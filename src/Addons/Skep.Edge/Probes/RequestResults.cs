@@ -117,5 +117,6 @@ internal sealed class RequestResults
         && recent.Count(sample => failed(sample.Judged) > 0) > 1
         && recent.Sum(sample => failed(sample.Judged)) >= Math.Max(RequestFailure.MinFailures, share * recent.Sum(sample => sample.Judged.Total));
 
-    private sealed record Sample(DateTimeOffset At, RequestCounts All, RequestCounts Judged, FailureTraits? Traits, List<RequestGroup> Groups);
+    private sealed record Sample(DateTimeOffset At, RequestCounts All, RequestCounts Judged, FailureTraits? Traits,
+        List<RequestGroup> Groups);
 }

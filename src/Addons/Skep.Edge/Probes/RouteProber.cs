@@ -100,11 +100,13 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
         .. await Task.WhenAll(_requests.Failures.Take(MaxStoredFailures).Select(async (failure, index) =>
         {
             var tasks = index < MaxAtOnce ? await _tasks.OfAsync(failure.Service, s_tick) : [];
-            string? IdOf(string? address) => address == FailureTraits.Edge ? address : tasks.Find(task => task.Addresses.Contains(address))?.Id;
+            string? IdOf(string? address) =>
+                address == FailureTraits.Edge ? address : tasks.Find(task => task.Addresses.Contains(address))?.Id;
             return failure with
             {
                 Traits = failure.Traits with { Source = IdOf(failure.Traits.Source) },
-                Groups = [.. failure.Groups.Select(one => one.By == RequestGroup.Task ? one with { Value = IdOf(one.Value) ?? "" } : one)],
+                Groups = [.. failure.Groups.Select(one =>
+                    one.By == RequestGroup.Task ? one with { Value = IdOf(one.Value) ?? "" } : one)],
             };
         })),
     ];
@@ -190,7 +192,8 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
             _links.NoteEdge(_edges.OwnNode, edge.Node, isOutdated ? LinkFailure.Outdated : cause, now);
             _links.NotePeer(edge.Node, peer.Node, report, now);
         }
-        _requests.Note(pairs.Zip(answers).SelectMany(one => one.Second.Report?.Requests ?? [], (one, requests) => requests.Groups.Count == 0
+        _requests.Note(pairs.Zip(answers)
+            .SelectMany(one => one.Second.Report?.Requests ?? [], (one, requests) => requests.Groups.Count == 0
             ? requests
             : requests with { Groups = [.. requests.Groups, new(RequestGroup.Proxy, one.First.Edge.Node, requests.Counts)] }), now);
         var answering = pairs.Where((_, index) => answers[index].Report is not null).Select(pair => pair.Edge).ToList();

@@ -14,6 +14,8 @@ internal static class ProblemAlerts
     {
         List<string> lines = [problem.TextAt(now)];
         lines.AddRange(problem.LastWords ?? []);
+        if (problem.Place is { } place)
+            lines.Add($"Place: {place}. skep status looks for the cause on the hosts.");
         if (!problem.Remedy.IsEmpty)
             lines.Add($"→ {problem.Remedy}");
         return string.Join('\n', lines);

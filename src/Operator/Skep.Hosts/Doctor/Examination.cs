@@ -75,7 +75,8 @@ public sealed record Examination
     public IReadOnlyList<string> Unseen { get; init; } = [];
 
     /// <summary>The faults of the hosts that answered, and the problems of <see cref="Overview"/> that they do not explain.</summary>
-    public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(Overview, Reports, Cluster?.Services ?? [], ClosedPorts, Healthy));
+    public Diagnosis Diagnose() =>
+        s_diagnoses.GetValue(this, _ => Diagnosis.Of(Overview, Reports, Cluster?.Services ?? [], ClosedPorts, Healthy));
 
     /// <summary>One for each of <see cref="Hosts"/>.</summary>
     public IReadOnlyList<HostReport> Reports

@@ -24,7 +24,8 @@ public sealed partial record Difference(Item? Extra, Item? Missing, bool HasChan
     /// <param name="others">What its peers are called.</param>
     public string Describe(string others)
     {
-        var text = Item.Section is "route" or "rule" or "neighbour" or "ipsec" or "qdisc" or "nftables" ? $"{Item.Section} {Item.Text}" : Item.Text;
+        var text = Item.Section is "route" or "rule" or "neighbour" or "ipsec" or "qdisc" or "nftables"
+            ? $"{Item.Section} {Item.Text}" : Item.Text;
         var label = (Extra, HasChanged) switch
         {
             (null, true) => "Gone since it was healthy",
@@ -32,7 +33,8 @@ public sealed partial record Difference(Item? Extra, Item? Missing, bool HasChan
             (_, true) => "New since it was healthy",
             _ => $"Unlike {others}",
         };
-        return View.LogExcerpt.Shown($"{label}: {text}{(Extra is null || Missing is null ? "" : $", instead of {Missing.Text.Split('=')[^1]}")}")
+        return View.LogExcerpt.Shown(
+            $"{label}: {text}{(Extra is null || Missing is null ? "" : $", instead of {Missing.Text.Split('=')[^1]}")}")
             + (Item.Rise > 0 ? $" (packets during the probes: {Item.Rise})" : "");
     }
 
@@ -50,7 +52,8 @@ internal static class Comparison
     /// <param name="addresses">Those that the cluster uses. An item that names only others is about other traffic.</param>
     /// <returns>The strongest evidence first.</returns>
     public static List<Difference> Of(
-        IReadOnlyList<Item> own, IReadOnlyList<IReadOnlyList<Item>> peers, IReadOnlyList<Item>? healthy, IReadOnlyList<IPAddress> addresses)
+        IReadOnlyList<Item> own, IReadOnlyList<IReadOnlyList<Item>> peers, IReadOnlyList<Item>? healthy,
+            IReadOnlyList<IPAddress> addresses)
     {
         var found = own.Count == 0 ? []
             : healthy is not null ? Between(own, [healthy]).Select(one => one with { HasChanged = true, IsSuspect = true })
@@ -60,8 +63,9 @@ internal static class Comparison
         [
             .. from one in found
                // A rule that has matched no packet does no harm, and more permissions do none either.
-               where one.Extra is null ? one.Item.Section is "route" or "docker" or "allow" or "listener" or "mtu" or "file"
-                   : one.Extra is { Section: not ("docker" or "allow" or "listener"), Count: null } or { Rise: > 0 } or { Section: "qdisc" }
+               where one.Extra is null ? one.Item.Section is "route" or "docker" or "allow" or "mtu" or "file"
+                   : one.Extra is { Section: not ("docker" or "allow" or "listener"), Count: null } or { Rise: > 0 }
+                       or { Section: "qdisc" }
                where one.Extra is not { Section: "mtu" } || one.Missing is not null
                where one.Extra is not { Section: "resolver", Text: "the resolver answers" }
                let isRelevant = one.Ranges.Count == 0 || NamesCluster(one) || one.Item.Section == "file"
@@ -86,16 +90,20 @@ internal static class Comparison
         var extra = own.Where(IsSetting).ExceptBy(others.SelectMany(items => items).Select(item => item.Key), item => item.Key);
         var missing = others.Aggregate((common, items) => [.. common.IntersectBy(items.Select(item => item.Key), item => item.Key)])
             .Where(IsSetting).ExceptBy(own.Select(item => item.Key), item => item.Key).ToList();
-        var found = extra.Select(item => new Difference(item, missing.Find(other => NameOf(other) == NameOf(item)), HasChanged: false)).ToList();
+        var found = extra.Select(item =>
+            new Difference(item, missing.Find(other => NameOf(other) == NameOf(item)), HasChanged: false)).ToList();
         // Hosts have different devices, and so different sysctls.
-        found.RemoveAll(one => one is { Missing: null, Item.Section: "sysctl" } && others.Any(items => items.Any(item => item.Section == "sysctl")));
-        return [.. found, .. missing.Except(found.Select(one => one.Missing)).Select(item => new Difference(null, item, HasChanged: false))];
+        found.RemoveAll(one =>
+            one is { Missing: null, Item.Section: "sysctl" } && others.Any(items => items.Any(item => item.Section == "sysctl")));
+        return [.. found, .. missing.Except(found.Select(one => one.Missing))
+            .Select(item => new Difference(null, item, HasChanged: false))];
     }
 
     /// <summary>Whether the peers are alike in such items. Where each has its own, a difference says nothing.</summary>
     private static bool Agree(IReadOnlyList<IReadOnlyList<Item>> peers, Item item)
     {
-        var sets = peers.Select(items => items.Where(other => other.Section == item.Section && (!HasValue(item) || NameOf(other) == NameOf(item)))
+        var sets = peers.Select(items =>
+            items.Where(other => other.Section == item.Section && (!HasValue(item) || NameOf(other) == NameOf(item)))
             .Select(other => other.Key).ToHashSet()).ToList();
         return sets.TrueForAll(set => set.SetEquals(sets[0])) && (sets.Count >= MinPeers || sets[0].Count == 0);
     }

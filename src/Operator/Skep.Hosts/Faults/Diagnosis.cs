@@ -29,16 +29,20 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             .Concat(containers.Select(container => container.Fault()).OfType<HostFault>())
             .OrderBy(fault => fault.NeedsSymptom).ToList();
         var suspects = differences.Suspects(calls.ServicesOf).ToList();
-        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults) ?? suspects.Find(fault => CauseOf(problem, [fault]) is not null));
+        var symptoms = problems.ToLookup(problem =>
+            CauseOf(problem, faults) ?? suspects.Find(fault => CauseOf(problem, [fault]) is not null));
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
-            || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).Concat(suspects.Where(symptoms.Contains)).ToList();
+            || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None))
+                .Concat(suspects.Where(symptoms.Contains)).ToList();
         Problem WithClues(Problem problem) => AddClues(problem, containers.SelectMany(one => one.CluesFor(problem))
-            .Concat(differences.CluesFor(problem, calls.ServicesOf(problem), verdict?.Time ?? default)).Concat(ChangesFor(problem, hosts)));
+            .Concat(differences.CluesFor(problem, calls.ServicesOf(problem), verdict?.Time ?? default))
+            .Concat(ChangesFor(problem, hosts)));
         var unsure = symptoms[null].Intersect(closedPorts ?? []).Where(port => port.Cause == Cause.PortBlocked).ToList();
         return new(
             [
-                .. shown.Select(fault => Absorb(fault with { Problem = WithClues(fault.Problem) }, [.. symptoms[fault]]))
+                .. shown.Select(fault => Absorb(fault, [.. symptoms[fault]]))
+                .Select(fault => fault with { Problem = WithClues(fault.Problem) })
                     .OrderByDescending(fault => fault.Problem.Severity),
             ],
             [.. symptoms[null].Except(unsure).Select(problem => AddEvidence(WithClues(problem), hosts, shown))])
@@ -64,7 +68,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     /// <summary>The managers may not know that a host's ports fail.</summary>
     private ApplicationRow Doubt(ApplicationRow application) => application is { Health: Condition.Good, Urls: [_, ..] }
-        && Problems.FirstOrDefault(problem => problem is { Place.Step: PathStep.PublicPort or PathStep.Dns, Applications: [] }) is { } blocked
+        && Problems.FirstOrDefault(problem =>
+            problem is { Place.Step: PathStep.PublicPort or PathStep.Dns, Applications: [] }) is { } blocked
             ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Place!.Name} may fail." }
             : application;
 
@@ -91,7 +96,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         select changes.Describe(host.Name);
 
     /// <summary>Whether it says that connections fail, and not why.</summary>
-    private static bool IsNetworkSymptom(Problem problem) => (ExplainedBy(problem) & (Effects.Connections | Effects.Pulls)) != Effects.None;
+    private static bool IsNetworkSymptom(Problem problem) =>
+        (ExplainedBy(problem) & (Effects.Connections | Effects.Pulls)) != Effects.None;
 
     /// <summary>A symptom stays visible, without its advice.</summary>
     private static HostFault Absorb(HostFault fault, List<Problem> symptoms) => fault with
@@ -108,7 +114,7 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         },
     };
 
-    /// <summary>A setting of a host that makes managers lose each other, or an outside call fail, does so on the way between them.</summary>
+    /// <summary>A network setting makes managers or calls fail on the way between hosts.</summary>
     private static PathStep StepOf(Place? symptom) => symptom?.Step is { } step and < PathStep.Task ? step : PathStep.Link;
 
     /// <summary>A host that answers is not lost, so nobody should replace it or restore its data elsewhere.</summary>

@@ -16,8 +16,10 @@ public sealed class FaultSearch(
         : verdict.Problems.Where(problem => problem.Place is not null).Min(problem => problem.Since) ?? verdict.Time);
 
     /// <summary>Whether the cluster is healthy, and its stored state is old or from before an update. Jobs change with each run.</summary>
-    public bool ShouldRemember => verdict.Health == Condition.Good && !(verdict.Time - Healthy?.At < s_maxAge && services.All(service =>
-        service.JobStatus is not null || service.ServiceStatus?.RunningTasks is null or 0 || !(service.UpdatedAt?.ToDateTimeOffset() > Healthy!.At)));
+    public bool ShouldRemember =>
+        verdict.Health == Condition.Good && !(verdict.Time - Healthy?.At < s_maxAge && services.All(service =>
+        service.JobStatus is not null || service.ServiceStatus?.RunningTasks is null or 0
+            || !(service.UpdatedAt?.ToDateTimeOffset() > Healthy!.At)));
 
     public async Task<IReadOnlyList<Problem>> TryFromOutsideAsync(CancellationToken cancellation)
     {
@@ -26,7 +28,8 @@ public sealed class FaultSearch(
         return PublicPorts.Judge(_probes, Healthy, verdict);
     }
 
-    public Task RememberAsync(HostInspection inspection, CancellationToken cancellation) => inspection.RememberAsync(nodes, _probes, cancellation);
+    public Task RememberAsync(HostInspection inspection, CancellationToken cancellation) =>
+        inspection.RememberAsync(nodes, _probes, cancellation);
 
     /// <summary>Adds evidence to the reports, unless the faults of their programs and disks explain all problems.</summary>
     public Task<IReadOnlyList<HostReport>> MeasureAsync(

@@ -11,7 +11,8 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
     private static readonly TimeSpan s_detection = TimeSpan.FromSeconds(30);
 
     public static HealthyState Of(DateTimeOffset now, IEnumerable<HostReport> hosts, IEnumerable<string> reached) => new(now, hosts
-        .SelectMany(host => host.Evidence.Scopes.GetValueOrDefault(HostEvidence.Host, []).Select(item => (Owner: host.NodeId ?? "", Item: item))
+        .SelectMany(host => host.Evidence.Scopes.GetValueOrDefault(HostEvidence.Host, [])
+        .Select(item => (Owner: host.NodeId ?? "", Item: item))
             .Concat(host.Evidence.Containers.SelectMany(one => one.Items, (one, item) => (Owner: one.ServiceId, Item: item))))
         .Where(one => one.Item.Section is not ("counter" or "log"))
         .Concat(reached.Select(address => (Owner: Outside, Item: new Item(Outside, address))))
@@ -27,7 +28,8 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
                 from file in (FileInfo[])[new(PathOf(cluster)), new($"{PathOf(cluster)}.former")]
                 where file.Exists && !(began - file.LastWriteTimeUtc < s_detection)
                 select new HealthyState(file.LastWriteTimeUtc, File.ReadAllLines(file.FullName).Select(line => line.Split(' ', 3))
-                    .Where(words => words.Length == 3).ToLookup(words => words[0], words => new Item(words[1], words[2])))).FirstOrDefault();
+                    .Where(words => words.Length == 3).ToLookup(words => words[0], words => new Item(words[1], words[2]))))
+                    .FirstOrDefault();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -46,7 +48,8 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
         var (path, draft) = (PathOf(cluster), $"{PathOf(cluster)}.{Environment.ProcessId}");
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!,
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             File.WriteAllLines(draft, Items.SelectMany(items => items, (items, item) => $"{items.Key} {item.Key}"));
             if (File.Exists(path))
                 File.Move(path, $"{path}.former", overwrite: true);

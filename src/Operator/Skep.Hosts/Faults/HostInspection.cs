@@ -45,18 +45,23 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
         Func<Task> meanwhile, CancellationToken cancellation)
     {
         // A release that has just failed needs no other cause.
-        var open = problems.Where(problem => problem.Place is not null && problem.Remedy.Commands.FirstOrDefault()?.Kind != CommandKind.Rollback)
-            .Where(problem => problem.Nodes.Count > 0 || problem.Place!.Step is PathStep.Task or PathStep.Dependency).Take(MaxMeasured).ToList();
+        var open = problems.Where(problem =>
+            problem.Place is not null && problem.Remedy.Commands.FirstOrDefault()?.Kind != CommandKind.Rollback)
+            .Where(problem => problem.Nodes.Count > 0 || problem.Place!.Step is PathStep.Task or PathStep.Dependency)
+            .Take(MaxMeasured).ToList();
         if (open.Count == 0)
             return hosts;
         var ids = open.SelectMany(new Calls([], services, healthy).ServicesOf).Distinct().ToList();
-        var edge = services.Where(service => service.Spec.Name == Routes.EdgeNames.Edge && open.Exists(problem => problem.Place!.Step < PathStep.Task));
+        var edge = services.Where(service =>
+            service.Spec.Name == Routes.EdgeNames.Edge && open.Exists(problem => problem.Place!.Step < PathStep.Task));
         var wanted = string.Join(',', ids.Concat(edge.Select(service => service.ID)).Prepend("-"));
         var first = await CollectAsync(hosts, _ => [wanted], cancellation);
-        hosts = [.. hosts.Select(host => host with { Evidence = HostEvidence.Parse(first.GetValueOrDefault(host.Host.Target) ?? new("")) })];
+        hosts = [.. hosts.Select(host =>
+            host with { Evidence = HostEvidence.Parse(first.GetValueOrDefault(host.Host.Target) ?? new("")) })];
         var calls = new Calls(hosts, services, healthy);
         var reading = CollectAsync(hosts,
-            host => [wanted, "-", .. calls.From(host).Where(call => ids.Contains(call.From.ServiceId)).Select(call => call.Argument)], cancellation);
+            host => [wanted, "-", .. calls.From(host).Where(call => ids.Contains(call.From.ServiceId))
+                .Select(call => call.Argument)], cancellation);
         await meanwhile();
         var second = await reading;
         return [.. hosts.Select(host => second.TryGetValue(host.Host.Target, out var output)
@@ -66,7 +71,8 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
     /// <summary>Stores the settings of a healthy cluster, for the next problem.</summary>
     public async Task RememberAsync(IReadOnlyList<NodeFacts> nodes, IEnumerable<OutsideProbe> probes, CancellationToken cancellation)
     {
-        List<HostReport> hosts = [.. spec.Managers.Union(spec.Hosts).Take(MaxHosts).Select(host => HostReport.Of(spec, host, new(), nodes))];
+        List<HostReport> hosts =
+            [.. spec.Managers.Union(spec.Hosts).Take(MaxHosts).Select(host => HostReport.Of(spec, host, new(), nodes))];
         var outputs = await CollectAsync(hosts, _ => ["all"], cancellation);
         HealthyState.Of(clock.GetUtcNow(),
             hosts.Select(host => host with { Evidence = HostEvidence.Parse(outputs.GetValueOrDefault(host.Host.Target) ?? new("")) }),

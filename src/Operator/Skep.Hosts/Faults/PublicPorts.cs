@@ -1,4 +1,7 @@
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
 using Skep.View;
 using Skep.View.Health;
 
@@ -8,6 +11,9 @@ namespace Skep.Hosts.Faults;
 /// <param name="NodeId">Null for the hostname of a route, which tests its DNS records.</param>
 public sealed record OutsideProbe(string? NodeId, string Name, string Address, int Port)
 {
+    /// <summary>For the request and the TLS handshake. Without one, a connection is enough.</summary>
+    public string? Hostname { get; init; }
+
     public bool Works { get; init; }
 
     public string Key => $"{Name}:{Port}";
@@ -30,34 +36,43 @@ public static class PublicPorts
     private static readonly TimeSpan s_memory = TimeSpan.FromDays(1);
 
     /// <summary>Skips the nodes that have a problem already.</summary>
-    /// <param name="isWorthTrying">Gets the key of a hostname.</param>
+    /// <param name="isExpected">Gets a probe's key. Other hostnames are skipped, and other ports get one attempt.</param>
     public static async Task<IReadOnlyList<OutsideProbe>> TryAsync(
         DockerApi api, ClusterSpec spec, Overview verdict, IEnumerable<NodeFacts> nodes, IReadOnlyList<Types.Service> services,
-        Predicate<string> isWorthTrying, CancellationToken cancellation)
+        Predicate<string> isExpected, CancellationToken cancellation)
     {
         var edge = services.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
         if (edge is not { ServiceStatus.RunningTasks: > 0 and <= HostInspection.MaxHosts })
             return [];
         var ids = (await api.Tasks.ListAnyAsync(Filter.Service, [edge.ID], cancellation))
             .Where(task => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }).Select(task => task.NodeID)
-            .Except(verdict.Problems.Where(problem => problem.Subject.Kind != SubjectKind.Service).SelectMany(problem => problem.Nodes));
-        var urls = (verdict.Applications?.Rows ?? []).SelectMany(row => row.Urls)
+            .Except(verdict.Problems.Where(problem => problem.Subject.Kind != SubjectKind.Service)
+            .SelectMany(problem => problem.Nodes));
+        // Another application may have no certificate yet.
+        var urls = (verdict.Applications?.Rows ?? []).Where(row => row.Health == Condition.Good).SelectMany(row => row.Urls)
             .Select(url => Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri : null).OfType<Uri>()
-            .Where(uri => uri is { Scheme: "http" or "https", HostNameType: UriHostNameType.Dns }).DistinctBy(uri => uri.Host).ToList();
-        var probes = (
+            .Where(uri => uri is { Scheme: "http" or "https", HostNameType: UriHostNameType.Dns }).DistinctBy(uri => uri.Host)
+            .ToList();
+        var ofNodes =
             from host in spec.Hosts
             join node in nodes.IntersectBy(ids, node => node.Id) on host.Target.ToString() equals node.Host
             from port in s_ports
-            select new OutsideProbe(node.Id, node.Hostname, host.Target.Host, port))
-            .Concat(urls.Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port)).Where(probe => isWorthTrying(probe.Key)).Take(MaxHostnames));
-        return await Task.WhenAll(probes.Select(async probe => probe with { Works = await WorksAsync(probe, cancellation) }));
+            select new OutsideProbe(node.Id, node.Hostname, host.Target.Host,
+                port) { Hostname = urls.Find(uri => uri.Port == port)?.Host };
+        var ofNames = urls.Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port) { Hostname = uri.Host })
+            .Where(probe => isExpected(probe.Key)).Take(MaxHostnames);
+        return await Task.WhenAll(ofNodes.Concat(ofNames).Select(async probe => probe with
+        {
+            Works = await WorksAsync(probe, cancellation) || (isExpected(probe.Key) && await WorksAsync(probe, cancellation)),
+        }));
     }
 
     /// <summary>A port that is closed everywhere may be open only to a load balancer, unless it has worked before.</summary>
     /// <returns>Those that have worked before have the cause <see cref="Cause.UnreachableFromOutside"/>.</returns>
     public static List<Problem> Judge(IReadOnlyList<OutsideProbe> probes, HealthyState? healthy, Overview verdict)
     {
-        var former = verdict.Time - healthy?.At < s_memory ? healthy!.Items[HealthyState.Outside].Select(item => item.Text).ToList() : [];
+        var former = verdict.Time - healthy?.At < s_memory
+            ? healthy!.Items[HealthyState.Outside].Select(item => item.Text).ToList() : [];
         // A hostname fails with the nodes or the proxy, whatever its records are.
         var isDnsKnown = !probes.Any(probe => probe is { NodeId: not null, Works: false } && former.Contains(probe.Key))
             && !verdict.Problems.Any(problem => problem.Subject.Kind != SubjectKind.Service || problem.Place?.Step < PathStep.Task);
@@ -81,7 +96,6 @@ public static class PublicPorts
         ];
     }
 
-    /// <summary>Only port 80 gets a request, because a handshake needs a hostname with a certificate.</summary>
     private static async Task<bool> WorksAsync(OutsideProbe probe, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -90,16 +104,24 @@ public static class PublicPorts
         try
         {
             await client.ConnectAsync(probe.Address, probe.Port, limit.Token);
-            if (probe.Port != 80 || probe.NodeId is null)
+            if (probe.Hostname is not { } hostname)
                 return true;
             limit.CancelAfter(2 * s_connectTimeout);
-            await client.GetStream().WriteAsync("GET /.well-known/skep-health HTTP/1.0\r\n\r\n"u8.ToArray(), limit.Token);
+#pragma warning disable CA5359 // It sends nothing secret, and certificates have their own check.
+            await using Stream stream = probe.Port == 443
+                ? new SslStream(client.GetStream(), false, (_, _, _, _) => true) : client.GetStream();
+#pragma warning restore CA5359
+            if (stream is SslStream tls)
+                await tls.AuthenticateAsClientAsync(new() { TargetHost = hostname }, limit.Token);
+            var request = $"GET /.well-known/skep-health HTTP/1.1\r\nHost: {hostname}\r\nConnection: close\r\n\r\n";
+            await stream.WriteAsync(Encoding.UTF8.GetBytes(request), limit.Token);
             var start = new byte["HTTP/1.1 200".Length];
-            await client.GetStream().ReadExactlyAsync(start, limit.Token);
+            await stream.ReadExactlyAsync(start, limit.Token);
             // A proxy that shuts down says 503.
             return start.AsSpan().EndsWith(" 200"u8) || start.AsSpan().EndsWith(" 503"u8);
         }
-        catch (Exception e) when (e is SocketException or IOException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+        catch (Exception e) when (e is SocketException or IOException or AuthenticationException
+            || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             return false;
         }

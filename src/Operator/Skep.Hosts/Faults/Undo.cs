@@ -15,14 +15,18 @@ internal static partial class Undo
             ("docker" or "bridge", _) => ["systemctl", "restart", "docker"],
             _ when difference.Extra is null => [],
             // A rule without a match, or a policy, is what closes a firewall.
-            ("iptables", [var program, "-t", var table, "-A", var chain, not "-j", ..]) => [program, "-t", table, "-D", chain, .. words[5..]],
+            ("iptables", [var program, "-t", var table, "-A", var chain, not "-j", ..]) =>
+                [program, "-t", table, "-D", chain, .. words[5..]],
             ("nftables", [var family, var table, var chain, not ("drop" or "reject"), .., "handle", var handle]) =>
                 ["nft", "delete", "rule", family, table, chain.TrimEnd(':'), "handle", handle],
             ("policy", [var program, .., "OUTPUT", "DROP"]) => [program, "-P", "OUTPUT", "ACCEPT"],
-            ("route", not ["default", "route"]) or ("rule", _) => ["ip", difference.Item.Section, "del", .. words.Except(["linkdown"])],
+            ("route", not ["default", "route"]) or ("rule", _) =>
+                ["ip", difference.Item.Section, "del", .. words.Except(["linkdown"])],
             ("neighbour", [var address, "dev", var device, ..]) => ["ip", "neighbour", "del", address, "dev", device],
-            ("qdisc", [var kind, "dev", var device, ..]) => ["tc", "qdisc", "del", "dev", device, kind is "ingress" or "clsact" ? kind : "root"],
-            ("link", [var device, var state]) => ["ip", "link", "set", device, .. state == "arp=off" ? ["arp", "on"] : (string[])["up"]],
+            ("qdisc", [var kind, "dev", var device, ..]) =>
+                ["tc", "qdisc", "del", "dev", device, kind is "ingress" or "clsact" ? kind : "root"],
+            ("link", [var device, var state]) =>
+                ["ip", "link", "set", device, .. state == "arp=off" ? ["arp", "on"] : (string[])["up"]],
             ("mtu", [var device, _]) when value is not null => ["ip", "link", "set", device, "mtu", value],
             ("sysctl", _) when difference.Missing is { } former => ["sysctl", "-w", former.Text],
             _ => [],
@@ -33,7 +37,8 @@ internal static partial class Undo
             (["systemctl", ..], _) => $"{run} sets Docker's networks up again, and restarts the containers of {host.Name}",
             ([_, ..], _) => Remedy.Of($"if that is a mistake, {run} undoes it").Then($"Also remove it from whatever sets it"),
             (_, "resolver" or "file") => $"correct the name servers of {host.Name}, and then restart the services that need them",
-            (_, "allow" or "policy" or "iptables" or "nftables") => Remedy.Of($"let the firewall of {host.Name} admit the cluster's traffic")
+            (_, "allow" or "policy" or "iptables" or "nftables") =>
+                Remedy.Of($"let the firewall of {host.Name} admit the cluster's traffic")
                 .Then($"{Run.AsAdmin("skep apply")} restores Skep's rules, if cluster.yaml has 'open-ports: true'"),
             _ => $"unless that is intended, restore it on {host.Name}",
         };

@@ -59,7 +59,8 @@ namespace() {
             print (/(accept|return|jump|goto) / ? "allow -" : "nftables " count), table, chain ":", $0 }'
     inside ip -4 route show table all | sed -nE 's/ src [0-9.]+//; s/^default via .*/default route/; /proto kernel/!p' | section route
     inside ip -4 rule show | sed -n '/from all lookup \(local\|main\|default\) *$/!s/^[0-9]*:\t//p' | section rule
-    inside tc -s qdisc show | awk '$1 == "qdisc" { name = ""; if ($2 !~ /^(noqueue|mq|fq|fq_codel|pfifo_fast)$/) { $1 = $3 = ""; $0 = $0; $1 = $1; name = $0 } }
+    inside tc -s qdisc show | awk '$1 == "qdisc" { name = ""
+            if ($2 !~ /^(noqueue|mq|fq|fq_codel|pfifo_fast)$/) { $1 = $3 = ""; $0 = $0; $1 = $1; name = $0 } }
         $1 == "Sent" && name { sub(/ refcnt [0-9]+/, "", name); print "qdisc", ($7 + 0 ? $7 + 0 : "-"), name }'
     inside ip -o link show | awk -v kind="$2" '{ sub(/[@:].*/, "", $2); isOwn = $2 ~ /^(veth|docker0|br-)/ }
         $2 ~ /^(tunl|sit|gre|erspan|ip6|ip_vti)/ { next }
@@ -74,7 +75,8 @@ namespace() {
     inside ip xfrm policy list action block | grep '^src' | section ipsec
     inside cat /proc/net/snmp /proc/net/netstat /proc/net/dev | awk '
         $1 ~ /^[A-Z].*:$/ && $2 !~ /^-?[0-9]/ { split($0, names) ; next }
-        $1 ~ /^[A-Z].*:$/ { for (i = 2; i <= NF; i++) if (names[i] ~ /Err|Drop|Discard|NoRoute|Overflow|Filter|Fails/) print "counter", $i, $1, names[i] }
+        $1 ~ /^[A-Z].*:$/ { for (i = 2; i <= NF; i++)
+            if (names[i] ~ /Err|Drop|Discard|NoRoute|Overflow|Filter|Fails/) print "counter", $i, $1, names[i] }
         $1 ~ /^[a-z].*:$/ && $1 !~ /^veth/ { print "counter", $4 + $5 + $12 + $13, $1, "errors and drops" }'
     # Connections that are not accepted, or whose last request has no answer yet.
     [ "$2" != container ] || inside ss -Htani | sed 's/\[::ffff://g; s/\]:/:/g' | awk '
@@ -84,7 +86,7 @@ namespace() {
             if (state == "LISTEN" && $2 > $3) print "queue - the accept queue of port", port, "is full"
             if (state != "LISTEN" && !isLocal) peers[peer] = port; next }
         { sent = value("lastsnd"); got = value("lastrcv") }
-        !isLocal && sent > 500 && (state == "SYN-SENT" || state == "ESTAB" &&
+        !isLocal && sent > 500 && (state == "SYN-SENT" || state ~ /^(ESTAB|FIN-WAIT)/ &&
             (sent < got || sent == got && value("data_segs_out") > value("data_segs_in"))) { waits[peer] }
         END { for (peer in peers) if (!(peers[peer] in served)) print (peer in waits ? "waiting -" : "peer -"), peer }'
 }
@@ -109,13 +111,15 @@ call() {
     id=${1%%,*} port=${1##*,} name=${1#*,}; name=${name%,*}
     echo "$containers" | grep "^$id " | while read -r _ pid _ _ file; do
         # In a mount namespace of its own, the host's getent reads the container's files.
-        addresses=$(timeout 2 nsenter -t "$pid" -n unshare -m sh -c 'mount --bind "$1" /etc/resolv.conf && mount --bind "${1%/*}/hosts" /etc/hosts ||
-            exit; echo mounted; getent -s "hosts:files dns" ahostsv4 "$2"' sh "$file" "$name")
+        addresses=$(timeout 2 nsenter -t "$pid" -n unshare -m sh -c '
+            mount --bind "$1" /etc/resolv.conf && mount --bind "${1%/*}/hosts" /etc/hosts || exit
+            echo mounted; getent -s "hosts:files dns" ahostsv4 "$2"' sh "$file" "$name")
         [ -n "$addresses" ] || return
         [ "$addresses" != mounted ] || { echo "call=$1,unresolved"; return; }
         for address in $(echo "$addresses" | awk '$2 == "STREAM" { print $1 }' | head -n 3); do
             { [ "$port" = 0 ] || timeout 2 nsenter -t "$pid" -n bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "$port"; echo $?; } &
-        done | awk -v call="$1" '$1 > code { code = $1 } END { print "call=" call "," (code == 124 ? "timeout" : code == 1 ? "refused" : "works") }'
+        done | awk -v call="$1" '$1 > code { code = $1 }
+            END { print "call=" call "," (code == 124 ? "timeout" : code == 1 ? "refused" : "works") }'
     done
 }
 

@@ -11,7 +11,8 @@ internal static class RecentRequests
 
     private static readonly TimeSpan s_window = TimeSpan.FromMinutes(2);
 
-    public static async Task<IReadOnlyList<Problem>> AddToAsync(DockerApi api, IReadOnlyList<Problem> problems, CancellationToken cancellation) =>
+    public static async Task<IReadOnlyList<Problem>> AddToAsync(DockerApi api, IReadOnlyList<Problem> problems,
+        CancellationToken cancellation) =>
         await Task.WhenAll(problems.Select(async (problem, index) =>
         {
             if (index >= MaxProblems || problem is not { Place: not null, Since: { } since })
@@ -20,9 +21,11 @@ internal static class RecentRequests
             {
                 var query = new HistoryQuery { Kind = HistoryQuery.Requests, Since = since - s_window, Until = since };
                 var entries = await api.ReadAsync(query.ToPath(), HistoryJson.Default.IReadOnlyListHistoryEntry, cancellation);
+                var projects = problem.Place.Step is PathStep.Link or PathStep.Engine or PathStep.Overlay ? [] : problem.Applications;
                 var lines = entries.Where(entry => entry.Kind is "node" or "swarm" || entry.Name == problem.Subject.Name
-                    || (entry.Kind != "config" && problem.Applications.Any(name => entry.Name.StartsWith($"{name}_", StringComparison.Ordinal))));
-                return problem with { Text = problem.Text + string.Concat(lines.TakeLast(MaxShown).Select(entry => $"\n  Just before: {entry.Describe()}")) };
+                    || (entry.Kind != "config" && projects.Any(name => entry.Name.StartsWith($"{name}_", StringComparison.Ordinal))))
+                    .Select(entry => $"\n  Just before: {entry.Describe()}").Distinct();
+                return problem with { Text = problem.Text + string.Concat(lines.TakeLast(MaxShown)) };
             }
             catch (CommandException)
             {

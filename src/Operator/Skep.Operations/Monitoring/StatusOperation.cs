@@ -41,7 +41,8 @@ public static class StatusOperation
     public static async Task<IReadOnlyList<Problem>?> RefineAsync(
         OperationContext context, DockerApi api, IReadOnlyList<Problem> problems, CancellationToken cancellation)
     {
-        if (!problems.Any(problem => problem.Place is not null) || context.DockerContexts is null || RememberedFile.Find(TextWriter.Null) is null
+        if (!problems.Any(problem => problem.Place is not null) || context.DockerContexts is null
+            || RememberedFile.Find(TextWriter.Null) is null
             || await DiagnoseAsync(context, api, cancellation) is not StatusResult.Current { Status.Diagnosis: { } diagnosis })
             return null;
         return await RecentRequests.AddToAsync(api, [.. problems.Select(diagnosis.Refine).Distinct()], cancellation);
@@ -57,7 +58,8 @@ public static class StatusOperation
             return result;
         var search = SearchOf(spec, api, result);
         var closed = search is null ? [] : await search.TryFromOutsideAsync(cancellation);
-        var isWell = closed.Count == 0 && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
+        var isWell = closed.Count == 0
+            && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
             && nodes.Count >= spec.Hosts.Count;
         if (isWell && search?.ShouldRemember != true)
             return result;
@@ -183,7 +185,8 @@ public static class StatusOperation
         var reports = await inspection.ReportsAsync(
             [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
         reports = search is not null ? await search.MeasureAsync(inspection, reports, closed, cancellation)
-            : await inspection.MeasureAsync(reports, Diagnosis.Of(verdict, reports, []).Others, [], null, () => Task.CompletedTask, cancellation);
+            : await inspection.MeasureAsync(reports, Diagnosis.Of(verdict, reports, []).Others, [], null, () =>
+                Task.CompletedTask, cancellation);
         var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed, search?.Healthy);
         foreach (var port in diagnosis.ClosedPorts)
             context.Warn($"{port.Text} {port.Remedy}");

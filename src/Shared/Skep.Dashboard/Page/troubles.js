@@ -24,7 +24,8 @@ export class Troubles {
 
     /** @param total How many there are, if these are only the worst. */
     show(troubles, total = troubles.length) {
-        const more = troubles.some(trouble => trouble.Place) && h("p.quiet", {}, withCommands("`skep status` looks for the cause on the hosts."));
+        const more = troubles.some(trouble => trouble.Place)
+            && h("p.quiet", {}, withCommands("`skep status` looks for the cause on the hosts."));
         show(this.element, troubles.map(trouble => this.entry(trouble)), more,
             total > troubles.length && h("p.quiet", {}, `${number(total - troubles.length)} more are not shown.`));
     }

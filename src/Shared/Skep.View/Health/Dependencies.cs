@@ -10,12 +10,15 @@ public sealed record Dependency(ServiceRow Service, TaskRow Task, IReadOnlyList<
 /// <summary>Finds what a service may call, and which of those its logs and theirs show as failing. Pure.</summary>
 public static class Dependencies
 {
-    /// <summary>Each costs a read of a log.</summary>
+    /// <summary>Of each dependency. Each task costs a read of a log.</summary>
+    internal const int MaxTasks = 3;
+
     private const int MaxCount = 4;
 
     /// <summary>Whether one of the texts has one of the names as a word, and not as a part of a path.</summary>
     public static bool AreNamed(IEnumerable<string> names, IEnumerable<string> texts) => texts.Any(text => names.Any(name =>
-        Regex.IsMatch(text, $@"(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)));
+        Regex.IsMatch(text, $@"(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])",
+            RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)));
 
     /// <summary>
     /// Those that its settings name, and the others of its application that share a network with it. One that calls the same
@@ -41,13 +44,14 @@ public static class Dependencies
     /// <param name="errors">For each dependency, those that it has logged since the problem began, and not before.</param>
     internal static Problem Locate(Problem problem, IReadOnlyList<(Dependency Of, IReadOnlyList<string> Lines)> errors)
     {
-        var all = errors.SelectMany(one => one.Lines).Concat((problem.LastWords ?? []).Where(LogExcerpt.IsError)).ToList();
+        var own = (problem.LastWords ?? []).Where(LogExcerpt.IsError).ToList();
         var found = (
             from one in errors
-            let isNamed = AreNamed(one.Of.Names, all.Except(one.Lines))
+            let isNamed = AreNamed(one.Of.Names,
+                own.Concat(errors.Where(other => other.Of.Service != one.Of.Service).SelectMany(other => other.Lines)))
             // A server also logs errors when a client crashes.
             where isNamed || (one.Lines.Count > 0 && problem.Cause != Cause.NonZeroExit)
-            where !errors.Any(other => other.Of != one.Of && AreNamed(other.Of.Names, one.Lines))
+            where !errors.Any(other => other.Of.Service != one.Of.Service && AreNamed(other.Of.Names, one.Lines))
             orderby isNamed descending, one.Lines.Count > 0 descending
             select one).FirstOrDefault();
         if (found.Of is not { Service: var service, Task: var task })
@@ -56,6 +60,7 @@ public static class Dependencies
         return problem with
         {
             Place = Place.On(PathStep.Dependency, service.Name, [task.Node]),
+            Nodes = [task.NodeId],
             Text = $"{problem.Text}\n  {service.Name}, which it may depend on, {evidence}.",
             LastWords = [.. problem.LastWords ?? [], .. found.Lines.Select(line => $"{task.Name}: {line}")],
             Remedy = Remedy.Of($"check {service.Name}, and the settings with which {problem.Subject.Name} calls it: {Run.Logs(service)}")

@@ -32,7 +32,8 @@ public sealed record Place(PathStep Step, string Name)
 
     /// <param name="nodes">Their names.</param>
     public static Place On(PathStep step, string name, IEnumerable<string> nodes) =>
-        new(step, ServiceProblems.Names([.. nodes.Where(node => node.Length > 0).Distinct()]) is [_, ..] all ? $"{name} on {all}" : name);
+        new(step, ServiceProblems.Names([.. nodes.Where(node => node.Length > 0).Distinct()]) is [_, ..] all
+            ? $"{name} on {all}" : name);
 
     public override string ToString() => $"{Name} ({(Step == PathStep.Dns ? "DNS" : Step.Name().Replace('-', ' '))})";
 }

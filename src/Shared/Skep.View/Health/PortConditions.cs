@@ -50,6 +50,6 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         var problem = new Problem(Cause.PortClosed, Severity.Critical, Subject.Of(service),
             isRefused ? text + advice.Update() : text, remedy, failure.Since);
         var place = Place.On(isRefused ? PathStep.Task : PathStep.PublicPort, service.Name, [task.Node]);
-        return With([problem with { LogOf = task.Id, Nodes = isRefused ? [] : [node], Place = place }], null);
+        return With([problem with { LogOf = task.Id, Nodes = [node], Place = place }], null);
     }
 }

@@ -26,7 +26,8 @@ internal sealed record RequestContrast(string Text, List<TaskRow> Tasks, List<st
             return new($" All of those went to {names}.{Shared(failing, [.. tasks.Except(failing)], service)}", failing, []);
         }
         if (Apart(requests, RequestGroup.Proxy) is [_, ..] proxies)
-            return new($" They arrive at {ServiceProblems.Names(proxies.ConvertAll(id => nodeName(id)))}. Other nodes work.", tasks, proxies);
+            return new($" They arrive at {ServiceProblems.Names(proxies.ConvertAll(id => nodeName(id)))}. Other nodes work.",
+                tasks, proxies);
         var kinds = Apart(requests, RequestGroup.Kind).ConvertAll(kind => kind.Replace(':', ' '));
         return new(kinds.Count > 0 ? $" They are {ServiceProblems.Names(kinds)}. Other requests work." : "", tasks, []);
     }
@@ -51,7 +52,8 @@ internal sealed record RequestContrast(string Text, List<TaskRow> Tasks, List<st
         bool SetsApart<T>(Func<TaskRow, T> trait) =>
             failing.Select(trait).Distinct().ToList() is [var only] && !working.Select(trait).Contains(only);
         if (service.Updated < service.Running && SetsApart(task => task.Created >= service.UpdatedAt))
-            return failing[0].Created >= service.UpdatedAt ? " Only tasks of the new version fail." : " Only tasks of the old version fail.";
+            return failing[0].Created >= service.UpdatedAt
+                ? " Only tasks of the new version fail." : " Only tasks of the old version fail.";
         return failing.Count > 1 && SetsApart(task => task.NodeId) ? $" No task on {failing[0].Node} works." : "";
     }
 }

@@ -262,7 +262,7 @@ internal sealed class RouteConditions(
             : Severity.Critical, text + advice.Update(), remedy, failure.Since) with
         {
             LogOf = failure.IsPartial ? null : tasks.FirstOrDefault()?.Id,
-            Nodes = failure.Nodes,
+            Nodes = nodes.Count > 0 ? failure.Nodes : [.. tasks.Select(task => task.NodeId).Distinct().Take(MaxNodes)],
             Place = nodes.Count > 0 && failure.Cause != ProbeFailure.Refused
                 ? new(failure.Cause == ProbeFailure.NoTasks ? PathStep.Dns : PathStep.Overlay,
                     $"from the proxy on {ServiceProblems.Names(nodes)} to {service.Name}")
@@ -273,15 +273,19 @@ internal sealed class RouteConditions(
     private Problem Failing(ServiceRow service, RequestFailure requests, List<TaskRow> tasks)
     {
         var (counts, source) = (requests.Counts, requests.Traits.Source);
-        var (contrast, advice) = (RequestContrast.Of(requests, service, tasks, facts.NodeName), new ServiceAdvice(facts, service, requests.Since));
+        var (contrast, advice) =
+            (RequestContrast.Of(requests, service, tasks, facts.NodeName), new ServiceAdvice(facts, service, requests.Since));
         var (isOwnAnswer, isApart) = (source == FailureTraits.Edge, contrast.Tasks.Count < tasks.Count);
         var which = contrast.Text
-            + (isOwnAnswer && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "");
+            + (isOwnAnswer && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake
+                ? " The proxy gave that response itself." : "");
         var suspect = isApart || isOwnAnswer ? null : advice.JustUpdated();
-        var (place, nodes) = contrast.Proxies is [_, ..] proxies ? (Place.On(PathStep.Proxy, "the proxy", proxies.Select(facts.NodeName)), proxies)
+        var (place, nodes) = contrast.Proxies is [_, ..] proxies
+            ? (Place.On(PathStep.Proxy, "the proxy", proxies.Select(facts.NodeName)), proxies)
             : isOwnAnswer ? (new(PathStep.Proxy, $"the route of {service.Name}"), [])
             : suspect is not null && suspect != service ? (new(PathStep.Dependency, suspect.Name), [])
-            : (Place.On(PathStep.Task, isApart && contrast.Tasks is [var only] ? only.Name : service.Name, contrast.Tasks.Select(task => task.Node)),
+            : (Place.On(PathStep.Task, isApart && contrast.Tasks is [var only]
+                ? only.Name : service.Name, contrast.Tasks.Select(task => task.Node)),
                 contrast.Tasks.Select(task => task.NodeId).Distinct().ToList());
         return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
             $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.EndedTask()}{advice.Update(mayDepend: !isOwnAnswer)}",

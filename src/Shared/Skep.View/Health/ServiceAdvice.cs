@@ -98,7 +98,8 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
 
     /// <returns>This service or another of its application; null unless one was updated just before the failure.</returns>
     public ServiceRow? JustUpdated() => ((ServiceRow[])[service, LastUpdated(mayDepend: true)])
-        .FirstOrDefault(one => (since - one.UpdatedAt).Duration() < s_atOnce && RollbackAdvice.ForRequests(facts.CaseOf(one), since) is not null);
+        .FirstOrDefault(one =>
+            (since - one.UpdatedAt).Duration() < s_atOnce && RollbackAdvice.ForRequests(facts.CaseOf(one), since) is not null);
 
     /// <returns>A line of detail with a task of the application that ended for good just before the failure; empty if none did.</returns>
     public string EndedTask() => (

@@ -131,7 +131,8 @@ public sealed class ProbeResultsTests
             results.Note(outcomes.Take(), s_start.AddSeconds(4 * round));
         }
         var stored = RouteProbes.Read(new RouteProbes(1, []) { Requests = [.. results.Failures] }.ToLabels())!.Requests;
-        Assert.Equal(group is null ? [] : [group, "task,10.0.0.1,400/8/0/0"], stored.SelectMany(failure => failure.Groups).Select(one => $"{one}"));
+        Assert.Equal(group is null
+            ? [] : [group, "task,10.0.0.1,400/8/0/0"], stored.SelectMany(failure => failure.Groups).Select(one => $"{one}"));
     }
 
     [Fact]

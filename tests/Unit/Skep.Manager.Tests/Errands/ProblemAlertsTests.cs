@@ -43,7 +43,8 @@ public sealed class ProblemAlertsTests
     }
 
     [Fact]
-    public void The_text_has_the_log_and_the_remedy() => Assert.Equal("web fails.\nout of connections\n→ repair it",
+    public void The_text_has_the_log_and_the_remedy() => Assert.Equal("web fails.\nout of connections\n"
+            + "Place: web (container). skep status looks for the cause on the hosts.\n→ repair it",
         ProblemAlerts.TextOf(Of("web", Cause.NonZeroExit) with { LastWords = ["out of connections"] }, default));
 
     private static Problem Of(string service, Cause cause) =>

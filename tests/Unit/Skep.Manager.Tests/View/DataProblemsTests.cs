@@ -46,7 +46,7 @@ public sealed class DataProblemsTests
         Assert.Contains("`skep node recover w1`", Of(Good, NodeState.Down).LostNode("s")!.Remedy.Text, StringComparison.Ordinal);
         var unsaved = Of(null, NodeState.Down).LostNode("s")!;
         Assert.EndsWith("Not all of its data has a backup.", unsaved.Text, StringComparison.Ordinal);
-        Assert.Equal("start w1 again; if it is permanently lost, `skep node recover w1`", unsaved.Remedy.Text);
+        Assert.Equal(["skep status", "skep node recover w1"], unsaved.Remedy.Commands.Select(command => command.Line));
     }
 
     [Fact]

@@ -16,17 +16,21 @@ public sealed class PlaceTests
     /// <param name="groups">Of 100 requests, of which 30 fail. A number stands for that task or node.</param>
     [Theory]
     [InlineData("task,0,30/30 proxy,0,50/15 proxy,1,50/15", "shop_web.1 on h", "All of those went to shop_web.1 on h")]
-    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 proxy,1,30/30", "the proxy on h2 (proxy)", "They arrive at h2. Other nodes work.")]
-    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 kind,POST:/cart,30/30", "shop_web on h", "They are POST /cart. Other requests work.")]
+    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 proxy,1,30/30", "the proxy on h2 (proxy)",
+        "They arrive at h2. Other nodes work.")]
+    [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 kind,POST:/cart,30/30", "shop_web on h",
+        "They are POST /cart. Other requests work.")]
     [InlineData("task,0,35/14 task,1,35/8 task,2,30/8 kind,GET:/,100/30", "shop_web on h", "or broke off.")]
     public void What_only_the_failing_requests_have_is_named(string groups, string place, string text)
     {
         var cluster = Scenes.Applications();
         var tasks = cluster.TasksOf(new() { Service = IdOf(cluster, "shop_web") }).Rows;
         RequestGroup GroupOf(string[] parts) => new(parts[0],
-            parts[0] == RequestGroup.Kind ? parts[1] : parts[0] == RequestGroup.Task ? tasks[Number(parts[1])].Id : cluster.Nodes[Number(parts[1])].Id,
+            parts[0] == RequestGroup.Kind ? parts[1] : parts[0] == RequestGroup.Task
+                ? tasks[Number(parts[1])].Id : cluster.Nodes[Number(parts[1])].Id,
             new(Number(parts[2].Split('/')[0]), Number(parts[2].Split('/')[1]), 0));
-        RequestFailure failure = new("shop_web", new(100, 30, 0), s_since) { Groups = [.. groups.Split(' ').Select(one => GroupOf(one.Split(',')))] };
+        RequestFailure failure =
+            new("shop_web", new(100, 30, 0), s_since) { Groups = [.. groups.Split(' ').Select(one => GroupOf(one.Split(',')))] };
         cluster.Probes = cluster.Probes with { Requests = [failure] };
 
         var sent = JsonSerializer.Serialize(cluster.Overview, ViewJson.Default.Overview);
@@ -54,11 +58,13 @@ public sealed class PlaceTests
         {
             var line = logs[cluster.TasksOf(new()).Rows.Single(row => row.Id == task).Service];
             return Task.FromResult<IReadOnlyList<TimedLine>>(
-                [new(s_since.AddHours(-1), line.StartsWith("old", StringComparison.Ordinal) ? $"{line}0" : "ready"), new(s_since, line)]);
+                [new(s_since.AddHours(-1), line.StartsWith("old", StringComparison.Ordinal) ? $"{line}0" : "ready"),
+                    new(s_since, line)]);
         }
         foreach (var problems in (IReadOnlyList<Problem>[])[cluster.Overview.Problems, cluster.Why(IdOf(cluster, "shop_db"))])
         {
-            var heard = await new LastWords(ReadAsync, TimeProvider.System).AddToAsync(problems, TimeSpan.FromMinutes(1), CancellationToken.None);
+            var heard = await new LastWords(ReadAsync, TimeProvider.System)
+                .AddToAsync(problems, TimeSpan.FromMinutes(1), CancellationToken.None);
             var problem = Assert.Single(heard, one => one.Cause == Cause.RequestsFail);
             Assert.StartsWith($"{place} on ", problem.Place!.Name, StringComparison.Ordinal);
             Assert.Equal(place == "shop_db" && db.Length > 0, problem.LastWords!.Contains($"shop_db.1: {db}"));
@@ -72,7 +78,8 @@ public sealed class PlaceTests
         cluster.Settings["shop_web"] = ["DB=db", "BLOG=http://blog_web/"];
         cluster.Settings["blog_web"] = [];
         IEnumerable<string> NamesFor(Permit reader) =>
-            Advice.For(reader, cluster.Overview.Problems)[0].Dependencies.Select(one => one.Service.Name).Order(StringComparer.Ordinal);
+            Advice.For(reader, cluster.Overview.Problems).Single(one => one.Cause == Cause.RequestsFail)
+                .Dependencies.Select(one => one.Service.Name).Order(StringComparer.Ordinal);
         Assert.Equal(["blog_web", "shop_db"], NamesFor(Permit.All));
         Assert.Equal(["shop_db"], NamesFor(Permit.OfDeployer("shop", "")!));
     }
@@ -80,7 +87,8 @@ public sealed class PlaceTests
     private static SampleCluster Failing()
     {
         var cluster = Scenes.Applications().Service("shop_worker", "worker:1", 1, stack: "shop");
-        (cluster.Settings["shop_web"], cluster.Settings["shop_worker"], cluster.Settings["shop_db"]) = (["URL=pg://u:p@db/shop"], ["DB=db"], []);
+        (cluster.Settings["shop_web"], cluster.Settings["shop_worker"], cluster.Settings["shop_db"]) =
+            (["URL=pg://u:p@db/shop"], ["DB=db"], []);
         cluster.Probes = cluster.Probes with { Requests = [new("shop_web", new(10, 10, 0), s_since)] };
         return cluster;
     }

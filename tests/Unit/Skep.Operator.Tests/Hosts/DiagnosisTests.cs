@@ -99,7 +99,8 @@ public sealed class DiagnosisTests
 
     [Theory]
     [InlineData("", "SSH works on h3.")]
-    [InlineData($"engine.unit={Running}\nengine.limits=TasksMax=9", "and Docker runs on h3.\n  Its systemd unit limits Docker Engine to TasksMax=9.")]
+    [InlineData($"engine.unit={Running}\nengine.limits=TasksMax=9",
+        "and Docker runs on h3.\n  Its systemd unit limits Docker Engine to TasksMax=9.")]
     public void A_host_without_a_known_fault_says_what_it_knows(string lines, string text) =>
         Assert.EndsWith(text, Assert.Single(Diagnose(Unreachable(), lines).Problems).Text, StringComparison.Ordinal);
 

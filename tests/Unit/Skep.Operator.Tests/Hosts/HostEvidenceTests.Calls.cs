@@ -15,10 +15,13 @@ public sealed partial class HostEvidenceTests
     [InlineData("works", "timeout", "", "shop_web on h3 (overlay)", "(timeout), although shop_web on h1 can.")]
     [InlineData("works", "unresolved", "", "shop_web on h3 (DNS)", "cannot resolve shop_db, although")]
     [InlineData("unresolved", "unresolved", "call=w1,shop_web,0,unresolved", "shop_web on h1, h3 (DNS)", "cannot resolve shop_db.")]
-    [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432", "shop_db on h2 (dependency)", "waits for an answer from shop_db.")]
+    [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432", "shop_db on h2 (dependency)",
+        "waits for an answer from shop_db.")]
     [InlineData("works", "works", "item=w1 waiting - 203.0.113.5:443", "203.0.113.5:443 (dependency)", "waits for an answer")]
-    [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432\nitem=d2 waiting - 203.0.113.5:443", "203.0.113.5:443 (dependency)", "shop_db on h2 waits")]
-    [InlineData("timeout", "timeout", "item=d2 iptables 9 iptables -t filter -A INPUT -j DROP", "shop_db on h2 (task)", "-A INPUT -j DROP")]
+    [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432\nitem=d2 waiting - 203.0.113.5:443",
+        "203.0.113.5:443 (dependency)", "shop_db on h2 waits")]
+    [InlineData("timeout", "timeout", "item=d2 iptables 9 iptables -t filter -A INPUT -j DROP", "shop_db on h2 (task)",
+        "-A INPUT -j DROP")]
     [InlineData("works", "timeout", $"{Input} -s 192.0.2.2 -j DROP", "h3 (overlay)", "-s 192.0.2.2 -j DROP")]
     public void The_first_call_that_fails_is_the_place(string fromH1, string fromH3, string more, string place, string text)
     {
@@ -31,7 +34,8 @@ public sealed partial class HostEvidenceTests
     public void A_connection_that_waited_while_all_was_well_is_not_the_place()
     {
         var cluster = FailingRequests();
-        var healthy = new HealthyState(SampleCluster.Morning, new Item[] { new("waiting", "10.0.1.2:5432") }.ToLookup(_ => IdOf("shop_web")));
+        var healthy = new HealthyState(SampleCluster.Morning,
+            new Item[] { new("waiting", "10.0.1.2:5432") }.ToLookup(_ => IdOf("shop_web")));
         var problems = Diagnose(cluster, name => Containers(name, "works", "works", "item=w1 waiting - 10.0.1.2:5432"), healthy);
         Assert.Equal(PathStep.Task, Assert.Single(problems).Place?.Step);
     }
@@ -42,9 +46,11 @@ public sealed partial class HostEvidenceTests
     private static string Containers(string host, string fromH1, string fromH3, string more)
     {
         var id = host == "h2" ? "d2" : $"w{host[1]}";
-        var own = more.Split('\n').Where(line => line.Contains($"={id}", StringComparison.Ordinal) || (host == "h3" && line.StartsWith(Input, StringComparison.Ordinal)));
+        var own = more.Split('\n').Where(line => line.Contains($"={id}", StringComparison.Ordinal)
+            || (host == "h3" && line.StartsWith(Input, StringComparison.Ordinal)));
         return string.Join('\n', own.Concat(host == "h2"
             ? [$"container=d2 {IdOf("shop_db")} 10.0.1.2,", "item=d2 listener - 5432"]
-            : [$"container={id} {IdOf("shop_web")} 10.0.1.{host[1]},", $"item={id} listener - 80", $"call={id},shop_db,5432,{(host == "h1" ? fromH1 : fromH3)}"]));
+            : [$"container={id} {IdOf("shop_web")} 10.0.1.{host[1]},", $"item={id} listener - 80",
+                $"call={id},shop_db,5432,{(host == "h1" ? fromH1 : fromH3)}"]));
     }
 }

@@ -24,7 +24,8 @@ public sealed partial class HostEvidenceTests
 
     [Theory]
     [InlineData($"{Input} -p udp -m udp --dport 4789 -j DROP", "iptables -t filter -D INPUT -p udp -m udp --dport 4789 -j DROP")]
-    [InlineData($"{Input} -m string --string x --algo bm -j NFQUEUE", "iptables -t filter -D INPUT -m string --string x --algo bm -j NFQUEUE")]
+    [InlineData($"{Input} -m string --string x --algo bm -j NFQUEUE",
+        "iptables -t filter -D INPUT -m string --string x --algo bm -j NFQUEUE")]
     [InlineData($"{Input} -s 192.0.2.1/32 -m comment --comment \"ban; 1\" -j DROP",
         "\"iptables -t filter -D INPUT -s 192.0.2.1/32 -m comment --comment 'ban; 1' -j DROP\"")]
     [InlineData("item=host nftables - inet hard in: udp dport { 53, 4789 } drop # handle 7", "nft delete rule inet hard in handle 7")]
@@ -70,7 +71,8 @@ public sealed partial class HostEvidenceTests
     public void What_a_host_had_while_it_was_healthy_is_not_blamed_and_what_it_has_lost_is()
     {
         const string Route = "192.0.2.0/25 dev tun0";
-        var (cluster, usual) = (BlockedOverlay(), new Item[] { new("mtu", "eth0 mtu=1500"), new("sysctl", "net/ipv4/ip_default_ttl=64") });
+        var (cluster, usual) =
+            (BlockedOverlay(), new Item[] { new("mtu", "eth0 mtu=1500"), new("sysctl", "net/ipv4/ip_default_ttl=64") });
         var healthy = new HealthyState(s_since.AddHours(-1), usual.Append(new("route", Route)).ToLookup(_ => cluster.Nodes[2].Id));
         Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(cluster, $"item=host route - {Route}", healthy)).Cause);
         Assert.StartsWith($"The host h3 differs from its last healthy state.\n  Gone since it was healthy: route {Route}",
@@ -81,7 +83,8 @@ public sealed partial class HostEvidenceTests
     public void Rising_counters_and_new_log_lines_are_details_without_their_secrets() => Assert.EndsWith(
         "\n  Counters that rise only in the host h3: Udp: InErrors +4\n  New in the log of the host h3: pull https://ann:***@r failed",
         Diagnose(BlockedOverlay(), "item=host counter 9 Udp: InErrors\nitem=host counter 5 Ip: InDiscards\n"
-            + "item=host log 30 pull https://ann:hunter2@r failed\nitem=host log 250 an older error")[0].Text, StringComparison.Ordinal);
+            + "item=host log 30 pull https://ann:hunter2@r failed\nitem=host log 250 an older error")[0].Text,
+                StringComparison.Ordinal);
 
     [Fact]
     public void A_network_problem_says_that_its_host_could_not_be_asked()
@@ -156,9 +159,11 @@ public sealed partial class HostEvidenceTests
     {
         var verdict = Scenes.Applications().Overview;
         OutsideProbe[] probes =
-            [new("1", "h1", "", 80), new("1", "h1", "", 443) { Works = true }, new("2", "h2", "", 80), new("2", "h2", "", 443), new(null, "a.test", "", 443)];
+            [new("1", "h1", "", 80), new("1", "h1", "", 443) { Works = true }, new("2", "h2", "", 80), new("2", "h2", "", 443),
+                new(null, "a.test", "", 443)];
         List<string> Judge(int hours, params string[] former) => PublicPorts.Judge(probes,
-            HealthyState.Of(verdict.Time.AddHours(-hours), [], former), verdict).ConvertAll(problem => $"{problem.Cause.Name} {problem.Place}");
+            HealthyState.Of(verdict.Time.AddHours(-hours), [], former), verdict)
+                .ConvertAll(problem => $"{problem.Cause.Name} {problem.Place}");
         Assert.Equal(["port-blocked h2 (public port)"], Judge(1));
         Assert.Equal(Judge(1), Judge(25, "h1:80", "a.test:443"));
         Assert.Equal(["unreachable-from-outside h1 (public port)", "port-blocked h2 (public port)"], Judge(1, "h1:80", "a.test:443"));
@@ -217,6 +222,7 @@ public sealed partial class HostEvidenceTests
         });
         // The diagnosis knows only what the API sends.
         var json = JsonSerializer.Serialize(cluster.Overview, ViewJson.Default.Overview);
-        return Diagnosis.Of(JsonSerializer.Deserialize(json, ViewJson.Default.Overview), [.. hosts], [.. services], [], healthy).Problems;
+        return Diagnosis.Of(JsonSerializer.Deserialize(json, ViewJson.Default.Overview), [.. hosts], [.. services], [], healthy)
+            .Problems;
     }
 }
