@@ -15,11 +15,9 @@ public sealed class FaultSearch(
     public HealthyState? Healthy { get; } = HealthyState.Read(spec.ClusterId ?? "", verdict.Problems.Count == 0 ? null
         : verdict.Problems.Where(problem => problem.Place is not null).Min(problem => problem.Since) ?? verdict.Time);
 
-    /// <summary>Whether the cluster is healthy, and its stored state is old or from before an update. Jobs change with each run.</summary>
-    public bool ShouldRemember =>
-        verdict.Health == Condition.Good && !(verdict.Time - Healthy?.At < s_maxAge && services.All(service =>
-        service.JobStatus is not null || service.ServiceStatus?.RunningTasks is null or 0
-            || !(service.UpdatedAt?.ToDateTimeOffset() > Healthy!.At)));
+    /// <summary>Whether the cluster is healthy, and its stored state is old or from before a deployment.</summary>
+    public bool ShouldRemember => verdict.Health == Condition.Good && !(verdict.Time - Healthy?.At < s_maxAge
+        && verdict.Applications?.Rows.Any(application => application.Release?.Time > Healthy!.At) != true);
 
     public async Task<IReadOnlyList<Problem>> TryFromOutsideAsync(CancellationToken cancellation)
     {

@@ -8,7 +8,7 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
     public const string Outside = "outside";
 
     /// <summary>A fault shows within this time, so a state from just before a problem may have the fault already.</summary>
-    private static readonly TimeSpan s_detection = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_detection = TimeSpan.FromMinutes(1);
 
     public static HealthyState Of(DateTimeOffset now, IEnumerable<HostReport> hosts, IEnumerable<string> reached) => new(now, hosts
         .SelectMany(host => host.Evidence.Scopes.GetValueOrDefault(HostEvidence.Host, [])
