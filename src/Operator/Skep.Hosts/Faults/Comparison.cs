@@ -28,10 +28,10 @@ public sealed partial record Difference(Item? Extra, Item? Missing, bool HasChan
             ? $"{Item.Section} {Item.Text}" : Item.Text;
         var label = (Extra, HasChanged) switch
         {
-            (null, true) => "Gone since it was healthy",
-            (null, false) => $"Missing, unlike {others}",
-            (_, true) => "New since it was healthy",
-            _ => $"Unlike {others}",
+            (null, true) => "gone since it was healthy",
+            (null, false) => $"missing, unlike {others}",
+            (_, true) => "new since it was healthy",
+            _ => $"unlike {others}",
         };
         return View.LogExcerpt.Shown(
             $"{label}: {text}{(Extra is null || Missing is null ? "" : $", instead of {Missing.Text.Split('=')[^1]}")}")

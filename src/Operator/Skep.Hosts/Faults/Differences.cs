@@ -36,7 +36,7 @@ internal sealed class Differences(IReadOnlyList<HostReport> hosts, IReadOnlyList
         from clue in (string?[])
         [
             problem.Cause == Cause.Difference ? null
-                : scope.Found.Select(one => $"{scope.Name}: {one.Describe(scope.Others)}").FirstOrDefault(),
+                : scope.Found.Select(one => $"In {scope.Name}: {one.Describe(scope.Others)}").FirstOrDefault(),
             counters.Count == 0 ? null : $"Counters that rise only in {scope.Name}: {string.Join(", ", counters)}",
             scope.Items.Where(item => item.Section == "log" && !(now.AddSeconds(-item.Count ?? 0) < problem.Since?.AddSeconds(-30)))
                 .OrderByDescending(item => item.Count)

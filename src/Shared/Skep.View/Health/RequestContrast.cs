@@ -16,8 +16,12 @@ internal sealed record RequestContrast(string Text, List<TaskRow> Tasks, List<st
     /// <param name="tasks">The running ones.</param>
     public static RequestContrast Of(RequestFailure requests, ServiceRow service, List<TaskRow> tasks, Func<string, string> nodeName)
     {
+        // One client may send one kind of request to one node. The group in which most requests fail explains them best.
+        var best = ((string[])[RequestGroup.Task, RequestGroup.Proxy, RequestGroup.Kind]).Select(by => Apart(requests, by))
+            .MaxBy(groups => RequestCounts.Sum(groups.Select(group => group.Counts)).FailedShare)!;
+        List<string> ValuesOf(string by) => [.. best.Where(group => group.By == by).Select(group => group.Value)];
         // A controller of 0.4.0 sends no groups. If all requests fail, the other tasks are not known to be any better.
-        List<string?> ids = [.. Apart(requests, RequestGroup.Task),
+        List<string?> ids = [.. ValuesOf(RequestGroup.Task),
             requests.Groups.Count == 0 && requests.Counts.Failed < requests.Counts.Total ? requests.Traits.Source : null];
         var failing = tasks.FindAll(task => ids.Contains(task.Id));
         if (failing.Count > 0 && failing.Count < tasks.Count)
@@ -25,15 +29,15 @@ internal sealed record RequestContrast(string Text, List<TaskRow> Tasks, List<st
             var names = ServiceProblems.Names(failing.ConvertAll(task => $"{task.Name} on {task.Node}"));
             return new($" All of those went to {names}.{Shared(failing, [.. tasks.Except(failing)], service)}", failing, []);
         }
-        if (Apart(requests, RequestGroup.Proxy) is [_, ..] proxies)
+        if (ValuesOf(RequestGroup.Proxy) is [_, ..] proxies)
             return new($" They arrive at {ServiceProblems.Names(proxies.ConvertAll(id => nodeName(id)))}. Other nodes work.",
                 tasks, proxies);
-        var kinds = Apart(requests, RequestGroup.Kind).ConvertAll(kind => kind.Replace(':', ' '));
+        var kinds = ValuesOf(RequestGroup.Kind).ConvertAll(kind => kind.Replace(':', ' '));
         return new(kinds.Count > 0 ? $" They are {ServiceProblems.Names(kinds)}. Other requests work." : "", tasks, []);
     }
 
-    /// <returns>The values whose requests fail far more often than the rest; empty if too few others were seen.</returns>
-    private static List<string> Apart(RequestFailure requests, string by)
+    /// <returns>The groups whose requests fail far more often than the rest; empty if too few others were seen.</returns>
+    private static List<RequestGroup> Apart(RequestFailure requests, string by)
     {
         var all = requests.Counts;
         // At least half as often as the worst one. One failure may be chance.
@@ -42,9 +46,7 @@ internal sealed record RequestContrast(string Text, List<TaskRow> Tasks, List<st
         groups.RemoveAll(group => 2 * group.Counts.FailedShare < worst);
         var own = RequestCounts.Sum(groups.Select(group => group.Counts));
         var (others, failedOthers) = (all.Total - own.Total, all.Failed - own.Failed);
-        return others >= MinOthers && failedOthers < own.Failed && MinRatio * failedOthers < own.FailedShare * others
-            ? groups.ConvertAll(group => group.Value)
-            : [];
+        return others >= MinOthers && failedOthers < own.Failed && MinRatio * failedOthers < own.FailedShare * others ? groups : [];
     }
 
     private static string Shared(List<TaskRow> failing, List<TaskRow> working, ServiceRow service)

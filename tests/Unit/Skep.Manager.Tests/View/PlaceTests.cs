@@ -20,6 +20,7 @@ public sealed class PlaceTests
         "They arrive at h2. Other nodes work.")]
     [InlineData("task,0,35/10 task,1,35/10 task,2,30/10 kind,POST:/cart,30/30", "shop_web on h",
         "They are POST /cart. Other requests work.")]
+    [InlineData("proxy,0,60/30 kind,POST:/cart,30/30", "shop_web on h", "They are POST /cart.")]
     [InlineData("task,0,35/14 task,1,35/8 task,2,30/8 kind,GET:/,100/30", "shop_web on h", "or broke off.")]
     public void What_only_the_failing_requests_have_is_named(string groups, string place, string text)
     {

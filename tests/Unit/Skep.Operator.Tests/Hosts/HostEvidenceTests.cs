@@ -75,7 +75,7 @@ public sealed partial class HostEvidenceTests
             (BlockedOverlay(), new Item[] { new("mtu", "eth0 mtu=1500"), new("sysctl", "net/ipv4/ip_default_ttl=64") });
         var healthy = new HealthyState(s_since.AddHours(-1), usual.Append(new("route", Route)).ToLookup(_ => cluster.Nodes[2].Id));
         Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(cluster, $"item=host route - {Route}", healthy)).Cause);
-        Assert.StartsWith($"The host h3 differs from its last healthy state.\n  Gone since it was healthy: route {Route}",
+        Assert.StartsWith($"The host h3 differs from its last healthy state.\n  gone since it was healthy: route {Route}",
             Assert.Single(Diagnose(cluster, "", healthy)).Text, StringComparison.Ordinal);
     }
 
