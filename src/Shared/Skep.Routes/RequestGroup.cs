@@ -14,8 +14,8 @@ public sealed record RequestGroup(string By, string Value, RequestCounts Counts)
     public const string Kind = "kind";
 
     public static IEnumerable<RequestGroup> Sum(IEnumerable<RequestGroup> all) => all.GroupBy(
-        group => (group.By, group.Value), group => group.Counts, (key, counts) =>
-            new RequestGroup(key.By, key.Value, RequestCounts.Sum(counts)));
+        group => (group.By, group.Value), group => group.Counts,
+        (key, counts) => new RequestGroup(key.By, key.Value, RequestCounts.Sum(counts)));
 
     internal static RequestGroup? Parse(string text) =>
         text.Split(',') is [var by, var value, var counts] ? new(by, value, RequestCounts.Parse(counts)) : null;

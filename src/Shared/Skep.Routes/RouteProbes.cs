@@ -159,8 +159,7 @@ public sealed record RequestFailure(string Service, RequestCounts Counts, DateTi
     internal static RequestFailure Parse(string service, string counts, DateTimeOffset since, string[] rest) =>
         new(service, RequestCounts.Parse(counts), since)
         {
-            Traits = new((int)RouteProbes.Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1) is [_, ..] source
-                ? source : null),
+            Traits = new((int)RouteProbes.Number(rest.FirstOrDefault()), rest is [_, not "" and var source, ..] ? source : null),
             Groups = [.. rest.Skip(2).Select(RequestGroup.Parse).OfType<RequestGroup>()],
         };
 

@@ -192,10 +192,12 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
             _links.NoteEdge(_edges.OwnNode, edge.Node, isOutdated ? LinkFailure.Outdated : cause, now);
             _links.NotePeer(edge.Node, peer.Node, report, now);
         }
-        _requests.Note(pairs.Zip(answers)
-            .SelectMany(one => one.Second.Report?.Requests ?? [], (one, requests) => requests.Groups.Count == 0
-            ? requests
-            : requests with { Groups = [.. requests.Groups, new(RequestGroup.Proxy, one.First.Edge.Node, requests.Counts)] }), now);
+        _requests.Note(
+            from one in pairs.Zip(answers)
+            from requests in one.Second.Report?.Requests ?? []
+            let arrived = new RequestGroup(RequestGroup.Proxy, one.First.Edge.Node, requests.Counts)
+            select requests.Groups.Count == 0 ? requests : requests with { Groups = [.. requests.Groups, arrived] },
+            now);
         var answering = pairs.Where((_, index) => answers[index].Report is not null).Select(pair => pair.Edge).ToList();
         // The edge that asked last may have gone since.
         if (pairs.Where((_, index) => answers[index].Report?.Routes == RoutesVersion).Select(pair => pair.Edge).FirstOrDefault() is { } current)

@@ -128,8 +128,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             return seen;
         try
         {
-            var search = new Faults.FaultSearch(spec, Api!, verdict, cluster.Nodes, cluster.Services);
-            var closed = await search.TryFromOutsideAsync(cancellation);
+            var search = new Faults.FaultSearch(spec, verdict, cluster.Nodes, cluster.Services);
+            var closed = await search.TryFromOutsideAsync(Api!, cancellation);
             var reports = await search.MeasureAsync(new(spec, ssh, TimeProvider.System), seen.Reports, closed, cancellation);
             return seen with { ClosedPorts = closed, Reports = reports, Healthy = search.Healthy };
         }

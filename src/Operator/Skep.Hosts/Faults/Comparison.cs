@@ -53,7 +53,7 @@ internal static class Comparison
     /// <returns>The strongest evidence first.</returns>
     public static List<Difference> Of(
         IReadOnlyList<Item> own, IReadOnlyList<IReadOnlyList<Item>> peers, IReadOnlyList<Item>? healthy,
-            IReadOnlyList<IPAddress> addresses)
+        IReadOnlyList<IPAddress> addresses)
     {
         var found = own.Count == 0 ? []
             : healthy is not null ? Between(own, [healthy]).Select(one => one with { HasChanged = true, IsSuspect = true })

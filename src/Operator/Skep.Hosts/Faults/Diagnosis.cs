@@ -34,17 +34,14 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None))
-                .Concat(suspects.Where(symptoms.Contains)).ToList();
+            .Concat(suspects.Where(symptoms.Contains)).ToList();
         Problem WithClues(Problem problem) => AddClues(problem, containers.SelectMany(one => one.CluesFor(problem))
             .Concat(differences.CluesFor(problem, calls.ServicesOf(problem), verdict?.Time ?? default))
             .Concat(ChangesFor(problem, hosts)));
         var unsure = symptoms[null].Intersect(closedPorts ?? []).Where(port => port.Cause == Cause.PortBlocked).ToList();
-        return new(
-            [
-                .. shown.Select(fault => Absorb(fault, [.. symptoms[fault]]))
-                .Select(fault => fault with { Problem = WithClues(fault.Problem) })
-                    .OrderByDescending(fault => fault.Problem.Severity),
-            ],
+        var explained = shown.Select(fault => Absorb(fault, [.. symptoms[fault]]))
+            .Select(fault => fault with { Problem = WithClues(fault.Problem) }).OrderByDescending(fault => fault.Problem.Severity);
+        return new([.. explained],
             [.. symptoms[null].Except(unsure).Select(problem => AddEvidence(WithClues(problem), hosts, shown))])
         {
             ClosedPorts = [.. unsure.Select(WithClues)],

@@ -49,71 +49,66 @@ internal sealed class Differences(IReadOnlyList<HostReport> hosts, IReadOnlyList
     {
         var (first, host) = (scope.Found[0], scope.Host);
         var reference = first.HasChanged ? "its last healthy state" : scope.Others;
-        var text = $"{char.ToUpperInvariant(scope.Name[0])}{scope.Name[1..]} differs from {reference}."
-            + string.Concat(scope.Found.Where(one => one.IsSuspect).Take(MaxShown)
-                .Select(one => $"\n  {one.Describe(scope.Others)}"));
+        var details = scope.Found.Where(one => one.IsSuspect).Take(MaxShown).Select(one => $"\n  {one.Describe(scope.Others)}");
+        var text = $"{char.ToUpperInvariant(scope.Name[0])}{scope.Name[1..]} differs from {reference}.{string.Concat(details)}";
         var isDns = first.Item.Section is "resolver" or "file";
-        if (scope.Service is { } service)
+        if (scope.Service is not { } service)
         {
-            var isEdge = service.Spec.Name == Routes.EdgeNames.Edge;
-            var step = isDns ? PathStep.Dns : isEdge ? PathStep.Proxy : PathStep.Task;
-            return Suspect(Effects.None, step, service.Spec.Name,
-                $"{Run.Restart(service.Spec.Name)} replaces the service's containers") with
+            // Only Docker sets an overlay network up.
+            var remedy = Undo.Of(host, scope.IsOverlay ? first with { Extra = first.Item with { Section = "bridge" } } : first);
+            var place = isDns || scope.IsOverlay ? new Place(isDns ? PathStep.Dns : PathStep.Overlay, host.Name) : null;
+            return HostFault.Suspected(host, Cause.Difference, EffectsOf(scope, first), text, remedy).At(place) with
             {
-                Explains = problem => isEdge
-                    ? problem.Place?.Step <= PathStep.Overlay && problem.Nodes.Append(problem.Peer).Contains(host.NodeId)
-                    : servicesOf(problem).Contains(service.ID)
-                        && (service.ID != problem.Subject.Id || problem.Nodes.Contains(host.NodeId)),
+                Peers = [.. hosts.Where(peer =>
+                    peer.Host != host.Host && first.Ranges.Exists(range => peer.Addresses.Any(range.Contains)))],
             };
         }
-        // The settings of a host explain an application's own failure only if they were seen to do harm.
-        var effects = first.Item.Section == "resolver"
-            ? (Effects)(PathStep.Dns | PathStep.Task | PathStep.Dependency | PathStep.Image | PathStep.Container)
-            : isDns ? (Effects)PathStep.Dns
-            : scope.IsOverlay ? (Effects)(PathStep.Overlay | PathStep.Dependency | PathStep.Task)
-            : Effects.Connections | (first.IsMeasured || first.HasChanged
-                ? (Effects)(PathStep.Dependency | PathStep.Image | PathStep.Dns) : Effects.None);
-        var remedy = Undo.Of(host, scope.IsOverlay ? first with { Extra = first.Item with { Section = "bridge" } } : first);
-        return Suspect(effects, isDns ? PathStep.Dns : scope.IsOverlay ? PathStep.Overlay : PathStep.None, null, remedy) with
-        {
-            Peers = [.. hosts.Where(peer =>
-                peer.Host != host.Host && first.Ranges.Exists(range => peer.Addresses.Any(range.Contains)))],
-        };
-
-        HostFault Suspect(Effects explained, PathStep step, string? name, Remedy advice)
-        {
-            var fault = HostFault.Suspected(host, Cause.Difference, explained, text, advice);
-            var place = step == PathStep.None ? null : name is null ? new Place(step, host.Name) : Place.On(step, name, [host.Name]);
-            return fault with { Problem = fault.Problem with { Severity = Severity.Warning, Place = place } };
-        }
+        var (name, isEdge) = (service.Spec.Name, service.Spec.Name == Routes.EdgeNames.Edge);
+        bool IsOnPath(Problem problem) => isEdge
+            ? problem.Place?.Step <= PathStep.Overlay && problem.Nodes.Append(problem.Peer).Contains(host.NodeId)
+            : servicesOf(problem).Contains(service.ID) && (service.ID != problem.Subject.Id || problem.Nodes.Contains(host.NodeId));
+        var fault = HostFault.Suspected(host, Cause.Difference, Effects.None, text,
+            $"{Run.Restart(name)} replaces the service's containers");
+        var step = isDns ? PathStep.Dns : isEdge ? PathStep.Proxy : PathStep.Task;
+        return fault.At(Place.On(step, name, [host.Name])) with { Explains = IsOnPath };
     }
+
+    /// <summary>A host's settings explain an application's own failure only if they were seen to do harm, or are new.</summary>
+    private static Effects EffectsOf(Scope scope, Difference first) => (Effects)(first.Item.Section switch
+    {
+        "resolver" => PathStep.Dns | PathStep.Task | PathStep.Dependency | PathStep.Image | PathStep.Container,
+        "file" => PathStep.Dns,
+        _ when scope.IsOverlay => PathStep.Overlay | PathStep.Task | PathStep.Dependency,
+        _ when first.IsMeasured || first.HasChanged =>
+            (PathStep)Effects.Connections | PathStep.Dns | PathStep.Dependency | PathStep.Image,
+        _ => (PathStep)Effects.Connections,
+    });
 
     private IEnumerable<Scope> ScopesOf(HostReport host)
     {
-        foreach (var (name, items) in host.Evidence.Scopes)
+        var others = hosts.Where(peer => peer.Host != host.Host).SelectMany(peer => peer.Evidence.Scopes)
+            .ToLookup(one => one.Key, one => one.Value);
+        foreach (var (key, items) in host.Evidence.Scopes)
         {
-            var isOverlay = name != HostEvidence.Host;
-            List<IReadOnlyList<Item>> peers =
-            [
-                .. hosts.Where(peer => peer.Host != host.Host).SelectMany(peer => peer.Evidence.Scopes)
-                    .Where(other => other.Key == name).Select(other => other.Value),
-            ];
-            yield return new(host, isOverlay
-                ? $"an overlay network of {host.Name}" : $"the host {host.Name}", "the other hosts", items, peers,
-                Comparison.Of(items, isOverlay ? OrFresh(peers, items) : peers, isOverlay
-                    ? null : healthy?.Of(host.NodeId), _addresses)) { IsOverlay = isOverlay };
+            var (isOverlay, peers) = (key != HostEvidence.Host, others[key].ToList());
+            var found = isOverlay
+                ? Comparison.Of(items, OrFresh(peers, items), healthy: null, _addresses)
+                : Comparison.Of(items, peers, healthy?.Of(host.NodeId), _addresses);
+            var name = isOverlay ? $"an overlay network of {host.Name}" : $"the host {host.Name}";
+            yield return new(host, name, "the other hosts", items, peers, found) { IsOverlay = isOverlay };
         }
-        foreach (var (box, service) in host.Evidence.Containers.Join(services, box => box.ServiceId, service =>
-            service.ID, (box, service) => (box, service)))
+        foreach (var box in host.Evidence.Containers)
         {
-            List<IReadOnlyList<Item>> peers =
-                [.. hosts.SelectMany(peer => peer.Evidence.Containers)
-                    .Where(other => other != box && other.ServiceId == box.ServiceId).Select(other => other.Items)];
+            if (services.FirstOrDefault(one => one.ID == box.ServiceId) is not { } service)
+                continue;
+            var peers = hosts.SelectMany(peer => peer.Evidence.Containers)
+                .Where(other => other != box && other.ServiceId == box.ServiceId)
+                .Select(other => other.Items).ToList();
             // Its devices are numbered by chance.
             var found = Comparison.Of(box.Items, OrFresh(peers, box.Items), healthy?.Of(service), _addresses)
                 .FindAll(one => one.Item.Section != "mtu");
-            yield return new(host, $"the container of {service.Spec.Name} on {host.Name}", "other containers", box.Items, peers,
-                found) { Service = service };
+            var name = $"the container of {service.Spec.Name} on {host.Name}";
+            yield return new(host, name, "other containers", box.Items, peers, found) { Service = service };
         }
     }
 
@@ -126,7 +121,7 @@ internal sealed class Differences(IReadOnlyList<HostReport> hosts, IReadOnlyList
     /// <param name="Others">What its peers are called.</param>
     private sealed record Scope(
         HostReport Host, string Name, string Others, IReadOnlyList<Item> Items, IReadOnlyList<IReadOnlyList<Item>> Peers,
-            List<Difference> Found)
+        List<Difference> Found)
     {
         public bool IsOverlay { get; init; }
 

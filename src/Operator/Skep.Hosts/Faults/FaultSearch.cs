@@ -5,36 +5,75 @@ namespace Skep.Hosts.Faults;
 
 /// <summary>The probes that skep status, skep why and skep doctor add to the managers' health report.</summary>
 public sealed class FaultSearch(
-    ClusterSpec spec, DockerApi api, Overview verdict, IReadOnlyList<NodeFacts> nodes, IReadOnlyList<Types.Service> services)
+    ClusterSpec spec, Overview verdict, IReadOnlyList<NodeFacts> nodes, IReadOnlyList<Types.Service> services)
 {
+    private const int MaxMeasured = 5;
+
     private static readonly TimeSpan s_maxAge = TimeSpan.FromHours(1);
 
     private IReadOnlyList<OutsideProbe> _probes = [];
 
     /// <summary>The last state from before the problems; null if none is known.</summary>
-    public HealthyState? Healthy { get; } = HealthyState.Read(spec.ClusterId ?? "", verdict.Problems.Count == 0 ? null
+    public HealthyState? Healthy { get; } = HealthyState.Read(spec.ClusterId ?? "", verdict.Problems.Count == 0
+        ? null
         : verdict.Problems.Where(problem => problem.Place is not null).Min(problem => problem.Since) ?? verdict.Time);
 
     /// <summary>Whether the cluster is healthy, and its stored state is old or from before a deployment.</summary>
-    public bool ShouldRemember => verdict.Health == Condition.Good && !(verdict.Time - Healthy?.At < s_maxAge
-        && verdict.Applications?.Rows.Any(application => application.Release?.Time > Healthy!.At) != true);
+    public bool ShouldRemember => verdict.Health == Condition.Good && (Healthy is not { } known || verdict.Time - known.At > s_maxAge
+        || verdict.Applications?.Rows.Any(application => application.Release?.Time > known.At) == true);
 
-    public async Task<IReadOnlyList<Problem>> TryFromOutsideAsync(CancellationToken cancellation)
+    /// <returns>The ports and hostnames that do not reach the proxy, and should.</returns>
+    public async Task<IReadOnlyList<Problem>> TryFromOutsideAsync(DockerApi api, CancellationToken cancellation)
     {
-        _probes = await PublicPorts.TryAsync(api, spec, verdict, nodes, services,
-            key => ShouldRemember || Healthy?.Items[HealthyState.Outside].Any(item => item.Text == key) == true, cancellation);
+        _probes = await PublicPorts.TryAsync(await PublicPorts.ChooseAsync(api, spec, verdict, nodes, services, cancellation),
+            key => ShouldRemember || Healthy?.HasReached(key) == true, cancellation);
         return PublicPorts.Judge(_probes, Healthy, verdict);
     }
 
-    public Task RememberAsync(HostInspection inspection, CancellationToken cancellation) =>
-        inspection.RememberAsync(nodes, _probes, cancellation);
-
-    /// <summary>Adds evidence to the reports, unless the faults of their programs and disks explain all problems.</summary>
-    public Task<IReadOnlyList<HostReport>> MeasureAsync(
-        HostInspection inspection, IReadOnlyList<HostReport> reports, IReadOnlyList<Problem> closed, CancellationToken cancellation)
+    /// <summary>Stores the settings of a healthy cluster, for the next problem.</summary>
+    public async Task RememberAsync(HostInspection inspection, CancellationToken cancellation)
     {
-        var known = Diagnosis.Of(verdict, reports, services, closed);
-        return inspection.MeasureAsync(reports, [.. known.Others, .. known.ClosedPorts], services, Healthy,
-            () => closed.Count == 0 ? Task.CompletedTask : TryFromOutsideAsync(cancellation), cancellation);
+        var hosts = spec.Managers.Union(spec.Hosts).Take(HostInspection.MaxHosts)
+            .Select(host => HostReport.Of(spec, host, new(), nodes)).ToList();
+        var outputs = await inspection.CollectAsync(hosts, _ => ["all"], cancellation);
+        HealthyState.Of(verdict.Time, With(hosts, outputs), _probes.Where(probe => probe.Works).Select(probe => probe.Key))
+            .Write(spec.ClusterId ?? "");
     }
+
+    /// <summary>Reads settings and counters, probes from the containers of the problems, and reads them again.</summary>
+    /// <returns>The hosts as they are, if the faults of their programs and disks explain all problems.</returns>
+    public async Task<IReadOnlyList<HostReport>> MeasureAsync(
+        HostInspection inspection, IReadOnlyList<HostReport> hosts, IReadOnlyList<Problem> closed, CancellationToken cancellation)
+    {
+        var known = Diagnosis.Of(verdict, hosts, services, closed);
+        var open = known.Others.Concat(known.ClosedPorts).Where(IsWorthMeasuring).Take(MaxMeasured).ToList();
+        if (open.Count == 0)
+            return hosts;
+        var ids = open.SelectMany(new Calls([], services, Healthy).ServicesOf).ToHashSet();
+        var edge = services.Where(service =>
+            service.Spec.Name == Routes.EdgeNames.Edge && open.Exists(problem => problem.Place?.Step < PathStep.Task));
+        var wanted = string.Join(',', ["-", .. ids, .. edge.Select(service => service.ID)]);
+
+        var first = await inspection.CollectAsync(hosts, _ => [wanted], cancellation);
+        hosts = With(hosts, first);
+        var calls = new Calls(hosts, services, Healthy);
+        var second = inspection.CollectAsync(hosts,
+            host => [wanted, "-", .. calls.ToTry(host).Where(call => ids.Contains(call.Caller.ID)).Select(call => call.Argument)],
+            cancellation);
+        // The counters should show these packets too.
+        await PublicPorts.TryAsync(_probes.Where(probe => !probe.Works && closed.Count > 0), _ => false, cancellation);
+        return With(hosts, await second, first);
+    }
+
+    private static bool IsWorthMeasuring(Problem problem) =>
+        problem.Place is { } place && (problem.Nodes.Count > 0 || place.Step is PathStep.Task or PathStep.Dependency);
+
+    private static List<HostReport> With(
+        IEnumerable<HostReport> hosts, IReadOnlyDictionary<SshTarget, HostOutput> outputs,
+        IReadOnlyDictionary<SshTarget, HostOutput>? earlier = null) =>
+    [
+        .. hosts.Select(host => outputs.TryGetValue(host.Host.Target, out var output)
+            ? host with { Evidence = HostEvidence.Parse(output, earlier?.GetValueOrDefault(host.Host.Target)) }
+            : host),
+    ];
 }

@@ -1,22 +1,27 @@
 namespace Skep.Hosts.Faults;
 
 /// <summary>The settings of hosts and services while the cluster was healthy. The operator's machine keeps the last two.</summary>
-/// <param name="Items">By the ID of a node or a service, or under <see cref="Outside"/>.</param>
+/// <param name="Items">By the ID of a node or a service.</param>
 public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items)
 {
-    /// <summary>Has the addresses at which this machine has reached the proxy.</summary>
-    public const string Outside = "outside";
+    private const string Outside = "outside";
 
     /// <summary>A fault shows within this time, so a state from just before a problem may have the fault already.</summary>
     private static readonly TimeSpan s_detection = TimeSpan.FromMinutes(1);
 
-    public static HealthyState Of(DateTimeOffset now, IEnumerable<HostReport> hosts, IEnumerable<string> reached) => new(now, hosts
-        .SelectMany(host => host.Evidence.Scopes.GetValueOrDefault(HostEvidence.Host, [])
-        .Select(item => (Owner: host.NodeId ?? "", Item: item))
-            .Concat(host.Evidence.Containers.SelectMany(one => one.Items, (one, item) => (Owner: one.ServiceId, Item: item))))
-        .Where(one => one.Item.Section is not ("counter" or "log"))
-        .Concat(reached.Select(address => (Owner: Outside, Item: new Item(Outside, address))))
-        .DistinctBy(one => (one.Owner, one.Item.Key)).ToLookup(one => one.Owner, one => one.Item));
+    /// <param name="reached">The keys of the <see cref="OutsideProbe"/>s that work.</param>
+    public static HealthyState Of(DateTimeOffset now, IReadOnlyList<HostReport> hosts, IEnumerable<string> reached)
+    {
+        IEnumerable<(string Owner, IEnumerable<Item> Items)> owners =
+        [
+            .. hosts.Select(host => (host.NodeId ?? "", host.Evidence.Scopes.GetValueOrDefault(HostEvidence.Host, []))),
+            .. hosts.SelectMany(host => host.Evidence.Containers).Select(box => (box.ServiceId, box.Items)),
+            (Outside, reached.Select(key => new Item(Outside, key))),
+        ];
+        return new(now, owners.SelectMany(one => one.Items, (one, item) => (one.Owner, Item: item))
+            .Where(one => one.Item.Section is not ("counter" or "log"))
+            .DistinctBy(one => (one.Owner, one.Item.Key)).ToLookup(one => one.Owner, one => one.Item));
+    }
 
     /// <param name="began">When the first problem began; null for the newest state.</param>
     /// <returns>Null if none is known.</returns>
@@ -24,18 +29,19 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
     {
         try
         {
-            return (
-                from file in (FileInfo[])[new(PathOf(cluster)), new($"{PathOf(cluster)}.former")]
-                where file.Exists && !(began - file.LastWriteTimeUtc < s_detection)
-                select new HealthyState(file.LastWriteTimeUtc, File.ReadAllLines(file.FullName).Select(line => line.Split(' ', 3))
-                    .Where(words => words.Length == 3).ToLookup(words => words[0], words => new Item(words[1], words[2]))))
-                    .FirstOrDefault();
+            var file = Array.Find<FileInfo>([new(PathOf(cluster)), new($"{PathOf(cluster)}.former")],
+                one => one.Exists && !(began - one.LastWriteTimeUtc < s_detection));
+            return file is null ? null : new(file.LastWriteTimeUtc, File.ReadAllLines(file.FullName)
+                .Select(line => line.Split(' ', 3))
+                .Where(words => words.Length == 3).ToLookup(words => words[0], words => new Item(words[1], words[2])));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }
     }
+
+    public bool HasReached(string key) => Items[Outside].Any(item => item.Text == key);
 
     /// <returns>Null if its state is not known.</returns>
     public IReadOnlyList<Item>? Of(string? owner) => owner is not null && Items.Contains(owner) ? [.. Items[owner]] : null;

@@ -24,8 +24,8 @@ public sealed record Sandbox(string Id, string ServiceId, IReadOnlyList<string> 
 /// <param name="Scopes">The items of "host", and of each overlay network.</param>
 /// <param name="Calls">How each probe from a container has ended, by <see cref="Call.Argument"/>.</param>
 public sealed record HostEvidence(
-    IReadOnlyDictionary<string, IReadOnlyList<Item>> Scopes, IReadOnlyList<Sandbox> Containers, IReadOnlyDictionary<string,
-        CallResult> Calls)
+    IReadOnlyDictionary<string, IReadOnlyList<Item>> Scopes, IReadOnlyList<Sandbox> Containers,
+    IReadOnlyDictionary<string, CallResult> Calls)
 {
     public const string Host = "host";
 
@@ -34,27 +34,23 @@ public sealed record HostEvidence(
     /// <param name="earlier">The reading from before the probes.</param>
     internal static HostEvidence Parse(HostOutput output, HostOutput? earlier = null)
     {
-        var before = ItemsOf(earlier).DistinctBy(one => (one.Scope, one.Item.Key))
-            .ToDictionary(one => (one.Scope, one.Item.Key), one => one.Item);
+        var before = ItemsOf(earlier).ToLookup(one => (one.Scope, one.Item.Key), one => one.Item.Count);
         // A resolver may lose one query, and a client that gives up waits only now and then.
         var items = ItemsOf(output)
-            .Where(one => one.Item.Section != "resolver" || earlier is null || before.ContainsKey((one.Scope, one.Item.Key)))
-            .Concat(ItemsOf(earlier).Where(one => one.Item.Section == "waiting")).ToLookup(one => one.Scope,
-            one => one.Item with { Rise = one.Item.Count - before.GetValueOrDefault((one.Scope, one.Item.Key))?.Count ?? 0 });
-        List<Sandbox> containers =
-        [
-            .. output.All("container").Select(line => line.Split(' ')).Where(words => words.Length == 3)
-                .Select(words => new Sandbox(words[0], words[1], words[2].Split(',', StringSplitOptions.RemoveEmptyEntries),
-                    [.. items[words[0]]])),
-        ];
-        return new(
-            items.Where(scope => !containers.Exists(one => one.Id == scope.Key))
-                .ToDictionary(scope => scope.Key, IReadOnlyList<Item> (scope) => [.. scope]),
-            containers,
-            output.All("call").Where(line => line.Contains(',', StringComparison.Ordinal))
-                .DistinctBy(line => line[..line.LastIndexOf(',')])
-                .ToDictionary(line => line[..line.LastIndexOf(',')], line =>
-                    View.Health.HealthNames.Parse(line.Split(',')[^1], CallResult.Works)));
+            .Where(one => one.Item.Section != "resolver" || earlier is null || before.Contains((one.Scope, one.Item.Key)))
+            .Concat(ItemsOf(earlier).Where(one => one.Item.Section == "waiting"))
+            .ToLookup(one => one.Scope,
+                one => one.Item with { Rise = one.Item.Count - before[(one.Scope, one.Item.Key)].Max() ?? 0 });
+        var containers = output.All("container").Select(line => line.Split(' ')).Where(words => words.Length == 3)
+            .Select(words => new Sandbox(words[0], words[1], words[2].Split(',', StringSplitOptions.RemoveEmptyEntries),
+                [.. items[words[0]]]))
+            .ToList();
+        var scopes = items.Where(scope => !containers.Exists(box => box.Id == scope.Key))
+            .ToDictionary(scope => scope.Key, IReadOnlyList<Item> (scope) => [.. scope]);
+        var calls = output.All("call").Select(line => line.Split(',')).Where(words => words.Length == 4)
+            .Select(words => (string.Join(',', words[..3]), View.Health.HealthNames.Parse(words[3], CallResult.Works)))
+            .DistinctBy(call => call.Item1).ToDictionary();
+        return new(scopes, containers, calls);
     }
 
     private static IEnumerable<(string Scope, Item Item)> ItemsOf(HostOutput? output) =>

@@ -36,10 +36,9 @@ public static class PublicPorts
     private static readonly TimeSpan s_memory = TimeSpan.FromDays(1);
 
     /// <summary>Skips the nodes that have a problem already.</summary>
-    /// <param name="isExpected">Gets a probe's key. Other hostnames are skipped, and other ports get one attempt.</param>
-    public static async Task<IReadOnlyList<OutsideProbe>> TryAsync(
+    public static async Task<IEnumerable<OutsideProbe>> ChooseAsync(
         DockerApi api, ClusterSpec spec, Overview verdict, IEnumerable<NodeFacts> nodes, IReadOnlyList<Types.Service> services,
-        Predicate<string> isExpected, CancellationToken cancellation)
+        CancellationToken cancellation)
     {
         var edge = services.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
         if (edge is not { ServiceStatus.RunningTasks: > 0 and <= HostInspection.MaxHosts })
@@ -59,41 +58,49 @@ public static class PublicPorts
             from port in s_ports
             select new OutsideProbe(node.Id, node.Hostname, host.Target.Host,
                 port) { Hostname = urls.Find(uri => uri.Port == port)?.Host };
-        var ofNames = urls.Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port) { Hostname = uri.Host })
-            .Where(probe => isExpected(probe.Key)).Take(MaxHostnames);
-        return await Task.WhenAll(ofNodes.Concat(ofNames).Select(async probe => probe with
+        return ofNodes.Concat(urls.Take(MaxHostnames)
+            .Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port) { Hostname = uri.Host }));
+    }
+
+    /// <param name="isExpected">Gets a probe's key. Other hostnames are skipped, and other ports get one attempt.</param>
+    public static Task<OutsideProbe[]> TryAsync(
+        IEnumerable<OutsideProbe> probes, Predicate<string> isExpected, CancellationToken cancellation) =>
+        Task.WhenAll(probes.Where(probe => probe.NodeId is not null || isExpected(probe.Key)).Select(async probe => probe with
         {
             Works = await WorksAsync(probe, cancellation) || (isExpected(probe.Key) && await WorksAsync(probe, cancellation)),
         }));
-    }
 
     /// <summary>A port that is closed everywhere may be open only to a load balancer, unless it has worked before.</summary>
     /// <returns>Those that have worked before have the cause <see cref="Cause.UnreachableFromOutside"/>.</returns>
     public static List<Problem> Judge(IReadOnlyList<OutsideProbe> probes, HealthyState? healthy, Overview verdict)
     {
-        var former = verdict.Time - healthy?.At < s_memory
-            ? healthy!.Items[HealthyState.Outside].Select(item => item.Text).ToList() : [];
+        var age = verdict.Time - healthy?.At;
+        bool HasWorked(OutsideProbe probe) => age < s_memory && healthy!.HasReached(probe.Key);
+        var failing = probes.Where(probe => !probe.Works).OrderByDescending(HasWorked).ToList();
         // A hostname fails with the nodes or the proxy, whatever its records are.
-        var isDnsKnown = !probes.Any(probe => probe is { NodeId: not null, Works: false } && former.Contains(probe.Key))
+        var isDnsKnown = !failing.Exists(probe => probe.NodeId is not null && HasWorked(probe))
             && !verdict.Problems.Any(problem => problem.Subject.Kind != SubjectKind.Service || problem.Place?.Step < PathStep.Task);
-        return
-        [
-            .. from probe in probes.Where(probe => !probe.Works).OrderByDescending(probe => former.Contains(probe.Key))
-               let hasWorked = former.Contains(probe.Key)
-               where probe.NodeId is null ? hasWorked && isDnsKnown
-                   : hasWorked || probes.Any(other => other is { Works: true, NodeId: not null } && other.Port == probe.Port)
-               let although = hasWorked ? $"it did {ServiceProblems.Ago(verdict.Time - healthy!.At)} ago" : "it does on other nodes"
-               group (probe.NodeId is null
-                   ? new Problem(Cause.UnreachableFromOutside, Severity.Critical, Subject.Proxy,
-                       $"{probe.Name} does not reach the proxy from this machine, although {although}.",
-                       $"check that its DNS records name the proxy's nodes, and any load balancer in front of them")
-                   { Place = new(PathStep.Dns, probe.Name) }
-                   : new Problem(hasWorked ? Cause.UnreachableFromOutside : Cause.PortBlocked, Severity.Critical,
-                       new(SubjectKind.Link, probe.NodeId, probe.Name),
-                       $"Port {probe.Port} of {probe.Name} does not reach the proxy from this machine, although {although}.",
-                       $"If clients use {probe.Name}, check its firewall and the provider's")) by probe.Name into same
-               select same.First(),
-        ];
+        bool Counts(OutsideProbe probe) => probe.NodeId is null ? HasWorked(probe) && isDnsKnown
+            : HasWorked(probe) || probes.Any(other => other is { Works: true, NodeId: not null } && other.Port == probe.Port);
+        return [.. failing.Where(Counts).DistinctBy(probe => probe.Name)
+            .Select(probe => ProblemOf(probe, HasWorked(probe) ? age : null))];
+    }
+
+    /// <param name="age">Since it last worked; null if it is not known to have.</param>
+    private static Problem ProblemOf(OutsideProbe probe, TimeSpan? age)
+    {
+        var cause = age is null ? Cause.PortBlocked : Cause.UnreachableFromOutside;
+        var fails = "does not reach the proxy from this machine, although it "
+            + (age is { } known ? $"did {ServiceProblems.Ago(known)} ago." : "does on other nodes.");
+        if (probe.NodeId is { } node)
+        {
+            return new(cause, Severity.Critical, new(SubjectKind.Link, node, probe.Name),
+                $"Port {probe.Port} of {probe.Name} {fails}",
+                $"if clients use {probe.Name}, check its firewall and the provider's");
+        }
+        Remedy remedy = $"check that its DNS records name the proxy's nodes, and any load balancer in front of them";
+        var place = new Place(PathStep.Dns, probe.Name);
+        return new(cause, Severity.Critical, Subject.Proxy, $"{probe.Name} {fails}", remedy) { Place = place };
     }
 
     private static async Task<bool> WorksAsync(OutsideProbe probe, CancellationToken cancellation)

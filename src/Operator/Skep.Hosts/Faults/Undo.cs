@@ -15,11 +15,12 @@ internal static partial class Undo
             ("docker" or "bridge", _) => ["systemctl", "restart", "docker"],
             _ when difference.Extra is null => [],
             // A rule without a match, or a policy, is what closes a firewall.
-            ("iptables", [var program, "-t", var table, "-A", var chain, not "-j", ..]) =>
+            ("iptables", [("iptables" or "iptables-legacy") and var program, "-t", var table, "-A", var chain, not "-j", ..]) =>
                 [program, "-t", table, "-D", chain, .. words[5..]],
             ("nftables", [var family, var table, var chain, not ("drop" or "reject"), .., "handle", var handle]) =>
                 ["nft", "delete", "rule", family, table, chain.TrimEnd(':'), "handle", handle],
-            ("policy", [var program, .., "OUTPUT", "DROP"]) => [program, "-P", "OUTPUT", "ACCEPT"],
+            ("policy", [("iptables" or "iptables-legacy") and var program, .., "OUTPUT", "DROP"]) =>
+                [program, "-P", "OUTPUT", "ACCEPT"],
             ("route", not ["default", "route"]) or ("rule", _) =>
                 ["ip", difference.Item.Section, "del", .. words.Except(["linkdown"])],
             ("neighbour", [var address, "dev", var device, ..]) => ["ip", "neighbour", "del", address, "dev", device],

@@ -41,6 +41,8 @@ sysctls() {
 # namespace PID|FILE KIND: of a container's sysctls, it prints only those that a new namespace has otherwise.
 namespace() {
     net=$1; [ -z "${net##/*}" ] || net=/proc/$1/ns/net
+    # shellcheck disable=SC3013
+    [ "$2" = host ] || [ ! "$net" -ef /proc/1/ns/net ] || return 0
     inside() { timeout 3 nsenter "--net=$net" "$@"; }
     inside sh -c 'for save in iptables-save $([ -z "$(cat /proc/net/ip_tables_names)" ] || echo iptables-legacy-save); do
         $save -c | sed "s/^\*/*${save%-save} /"; done' | awk '
@@ -93,7 +95,7 @@ namespace() {
 
 # resolver PID FILE: asks the name servers in that resolv.conf for a name that does not exist. Any answer but SERVFAIL counts.
 resolver() {
-    servers=$(awk '$1 == "nameserver" { print $2 }' "$2" | head -n 3)
+    servers=$(awk '$1 == "nameserver" && $2 ~ /^[0-9a-fA-F.:]+$/ { print $2 }' "$2" | head -n 3)
     echo "$servers" | sed '/./!d; s/^/nameserver /' | section file
     for server in $servers; do
         timeout 1 nsenter -t "$1" -n bash -c 'exec 3<>"/dev/udp/$1/53" && printf "\1\1\1\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1" >&3 &&
@@ -113,7 +115,7 @@ call() {
         # In a mount namespace of its own, the host's getent reads the container's files.
         addresses=$(timeout 2 nsenter -t "$pid" -n unshare -m sh -c '
             mount --bind "$1" /etc/resolv.conf && mount --bind "${1%/*}/hosts" /etc/hosts || exit
-            echo mounted; getent -s "hosts:files dns" ahostsv4 "$2"' sh "$file" "$name")
+            echo mounted; getent -s "hosts:files dns" ahostsv4 -- "$2"' sh "$file" "$name")
         [ -n "$addresses" ] || return
         [ "$addresses" != mounted ] || { echo "call=$1,unresolved"; return; }
         for address in $(echo "$addresses" | awk '$2 == "STREAM" { print $1 }' | head -n 3); do

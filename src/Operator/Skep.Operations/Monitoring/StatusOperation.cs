@@ -56,8 +56,8 @@ public static class StatusOperation
         // A namespace sees only some of the nodes.
         if (result is StatusResult.Current && await api.NamespaceAsync(cancellation) is [_, ..])
             return result;
-        var search = SearchOf(spec, api, result);
-        var closed = search is null ? [] : await search.TryFromOutsideAsync(cancellation);
+        var search = SearchOf(spec, result);
+        var closed = search is null ? [] : await search.TryFromOutsideAsync(api, cancellation);
         var isWell = closed.Count == 0
             && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
             && nodes.Count >= spec.Hosts.Count;
@@ -85,9 +85,10 @@ public static class StatusOperation
         await work;
     }
 
-    private static FaultSearch? SearchOf(ClusterSpec spec, DockerApi api, StatusResult result) =>
-        result is StatusResult.Current { Status: { Overview: { } verdict } status }
-            ? new(spec, api, verdict, [.. status.Nodes.Select(NodeFacts.From)], status.ServiceObjects)
+    /// <returns>Null if no manager has answered.</returns>
+    private static FaultSearch? SearchOf(ClusterSpec spec, StatusResult result) =>
+        (VerdictOf(result), (result as StatusResult.Current)?.Status) is ({ } verdict, var status)
+            ? new(spec, verdict, [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.ServiceObjects ?? [])
             : null;
 
     private static Overview? VerdictOf(StatusResult result) =>
@@ -169,7 +170,7 @@ public static class StatusOperation
                 context.Errors.WriteLine($"note: your manager cannot report the cluster's state. Asking {manager}");
                 using var other = hosts.Ssh.Connect(manager, hosts.Spec.ManagerSocket);
                 result = await ReadAsync(other, cancellation);
-                search = SearchOf(hosts.Spec, other, result);
+                search = SearchOf(hosts.Spec, result);
             }
             else
             {
@@ -184,9 +185,8 @@ public static class StatusOperation
         var status = (result as StatusResult.Current)?.Status;
         var reports = await inspection.ReportsAsync(
             [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
-        reports = search is not null ? await search.MeasureAsync(inspection, reports, closed, cancellation)
-            : await inspection.MeasureAsync(reports, Diagnosis.Of(verdict, reports, []).Others, [], null, () =>
-                Task.CompletedTask, cancellation);
+        if (search is not null)
+            reports = await search.MeasureAsync(inspection, reports, closed, cancellation);
         var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed, search?.Healthy);
         foreach (var port in diagnosis.ClosedPorts)
             context.Warn($"{port.Text} {port.Remedy}");

@@ -17,8 +17,8 @@ public static class Dependencies
 
     /// <summary>Whether one of the texts has one of the names as a word, and not as a part of a path.</summary>
     public static bool AreNamed(IEnumerable<string> names, IEnumerable<string> texts) => texts.Any(text => names.Any(name =>
-        Regex.IsMatch(text, $@"(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])",
-            RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)));
+        text.Contains(name, StringComparison.OrdinalIgnoreCase)
+        && Regex.IsMatch(text, $@"(?i)(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])", RegexOptions.CultureInvariant)));
 
     /// <summary>
     /// Those that its settings name, and the others of its application that share a network with it. One that calls the same

@@ -15,6 +15,7 @@ public static class FillingDisks
         : DataProblems.FullDiskOf(node, used) with
         {
             Severity = used.Disk / used.DiskLimit >= CriticalShare ? Severity.Critical : Severity.Warning,
+            Place = Place.Nowhere,
         };
 
     /// <summary>Adds the problems of the disks with the least room.</summary>

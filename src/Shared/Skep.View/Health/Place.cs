@@ -26,6 +26,9 @@ public enum PathStep
 /// <param name="Name">Such as m3, or shop_db on m2.</param>
 public sealed record Place(PathStep Step, string Name)
 {
+    /// <summary>For a problem that makes nothing fail yet, although its cause usually does.</summary>
+    internal static readonly Place Nowhere = new(PathStep.None, "");
+
     /// <summary>All steps of the path that has this one.</summary>
     public IEnumerable<PathStep> Path =>
         Enum.GetValues<PathStep>().Where(step => step != PathStep.None && step < PathStep.Manager == Step < PathStep.Manager);

@@ -26,7 +26,7 @@ public sealed record Problem(
     /// <summary>Null if it makes neither requests nor tasks fail.</summary>
     public Place? Place
     {
-        get => Severity == Severity.Good ? null
+        get => Severity == Severity.Good || field == Health.Place.Nowhere ? null
             : field ?? (Cause.Step == PathStep.None ? null : new(Cause.Step, Subject.Name.Length > 0 ? Subject.Name : "nodes"));
         init;
     }

@@ -272,29 +272,30 @@ internal sealed class RouteConditions(
 
     private Problem Failing(ServiceRow service, RequestFailure requests, List<TaskRow> tasks)
     {
-        var (counts, source) = (requests.Counts, requests.Traits.Source);
-        var (contrast, advice) =
-            (RequestContrast.Of(requests, service, tasks, facts.NodeName), new ServiceAdvice(facts, service, requests.Since));
+        var (counts, (status, source)) = (requests.Counts, requests.Traits);
+        var contrast = RequestContrast.Of(requests, service, tasks, facts.NodeName);
+        var advice = new ServiceAdvice(facts, service, requests.Since);
         var (isOwnAnswer, isApart) = (source == FailureTraits.Edge, contrast.Tasks.Count < tasks.Count);
-        var which = contrast.Text
-            + (isOwnAnswer && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake
-                ? " The proxy gave that response itself." : "");
-        var suspect = isApart || isOwnAnswer ? null : advice.JustUpdated();
-        var (place, nodes) = contrast.Proxies is [_, ..] proxies
-            ? (Place.On(PathStep.Proxy, "the proxy", proxies.Select(facts.NodeName)), proxies)
-            : isOwnAnswer ? (new(PathStep.Proxy, $"the route of {service.Name}"), [])
-            : suspect is not null && suspect != service ? (new(PathStep.Dependency, suspect.Name), [])
-            : (Place.On(PathStep.Task, isApart && contrast.Tasks is [var only]
-                ? only.Name : service.Name, contrast.Tasks.Select(task => task.Node)),
-                contrast.Tasks.Select(task => task.NodeId).Distinct().ToList());
-        return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
-            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.EndedTask()}{advice.Update(mayDepend: !isOwnAnswer)}",
+        var own = isOwnAnswer && status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "";
+        var problem = About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
+            $"Requests to {service.Name} fail: {Describe(requests)}.{contrast.Text}{own}{advice.EndedTask()}"
+                + advice.Update(mayDepend: !isOwnAnswer),
             advice.ForRequests(requests, isApart ? contrast.Tasks[0] : null), requests.Since) with
+        { LogOf = isOwnAnswer ? null : (contrast.Tasks.Find(task => task.Id == source) ?? contrast.Tasks.FirstOrDefault())?.Id };
+
+        if (contrast.Proxies is [_, ..] proxies)
+            return problem with { Place = Place.On(PathStep.Proxy, "the proxy", proxies.Select(facts.NodeName)), Nodes = proxies };
+        if (isOwnAnswer)
+            return problem with { Place = new(PathStep.Proxy, $"the route of {service.Name}") };
+        var updated = isApart ? null : advice.JustUpdated();
+        if (updated is not null && updated != service)
+            return problem with { Place = new(PathStep.Dependency, updated.Name) };
+        var name = isApart && contrast.Tasks is [var only] ? only.Name : service.Name;
+        return problem with
         {
-            Place = place,
-            Nodes = nodes.Count <= MaxNodes ? nodes : [],
-            LogOf = isOwnAnswer ? null : (contrast.Tasks.Find(task => task.Id == source) ?? contrast.Tasks.FirstOrDefault())?.Id,
-            Dependencies = place.Step == PathStep.Task && !isApart && suspect is null ? facts.CaseOf(service).Dependencies : [],
+            Place = Place.On(PathStep.Task, name, contrast.Tasks.Select(task => task.Node)),
+            Nodes = [.. contrast.Tasks.Select(task => task.NodeId).Distinct().Take(MaxNodes)],
+            Dependencies = isApart || updated is not null ? [] : facts.CaseOf(service).Dependencies,
         };
     }
 }

@@ -63,6 +63,7 @@ public sealed partial class HostEvidenceTests
     [InlineData($"{Input} -j REJECT --reject-with icmp-host-prohibited")]
     [InlineData("item=host policy 9 iptables -t filter -P INPUT DROP")]
     [InlineData("item=host nftables 9 inet own in: drop # handle 12")]
+    [InlineData("item=host iptables 9 reboot -t filter -A INPUT -p udp -j DROP")]
     [InlineData("tunnel.edited=true")]
     public void No_advice_opens_a_firewall(string lines) =>
         Assert.Equal("skep apply", Assert.Single(Assert.Single(Diagnose(BlockedOverlay(), lines)).Remedy.Commands).Line);
