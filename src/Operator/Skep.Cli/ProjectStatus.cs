@@ -18,7 +18,9 @@ internal static class ProjectStatus
     public static async Task ShowAsync(OperationContext context, DockerApi api, string project, bool isJson, CancellationToken cancellation)
     {
         var found = await FindAsync(api, project, cancellation) ?? throw new CommandException($"no such project: {project}. See: docker stack ls");
-        var refined = await StatusOperation.RefineAsync(context, api, found.Problems, cancellation);
+        var refined = found.Row.Health == Condition.Good
+            ? null
+            : await StatusOperation.RefineAsync(context, api, found.Problems, cancellation);
         found = found with { Problems = refined ?? found.Problems };
         found = await new JournalProblems(context, api).AddToAsync(found, cancellation);
         if (isJson)

@@ -29,7 +29,9 @@ internal static class WhyCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var reasons = await ExplainAsync(api, new(arguments.Context(), api, new()), arguments.GetValue(service)!, cancellation);
-            var refined = await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation);
+            var refined = reasons.Any(reason => reason.Place is not null || reason.Severity == Severity.Unknown)
+                ? await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation)
+                : null;
             if (arguments.GetValue(json))
             {
                 Console.WriteLine(JsonSerializer.Serialize(refined ?? reasons, ViewJson.Default.IReadOnlyListProblem));

@@ -114,14 +114,18 @@ public abstract partial class ClusterPicture
 
     private IEnumerable<Dependency> DependenciesOf(ServiceRow service)
     {
-        foreach (var use in Dependencies.Of(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings))
+        var callees = Dependencies.Of(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings)
+            .Join(Services.Where(other => !other.IsJob), use => use.ServiceId, other => other.Id, (use, other) => (use, other))
+            .ToList();
+        // A product that several of them run tells none apart.
+        var products = callees.Select(callee => callee.other).Append(service)
+            .SelectMany(one => Dependencies.ProductsOf(one, NeedsOf(one.Id).Settings).Distinct(), (one, word) => (one.Id, word))
+            .GroupBy(one => one.word).Where(same => same.Count() == 1).ToLookup(same => same.First().Id, same => same.Key);
+        foreach (var (use, other) in callees)
         {
-            if (Services.FirstOrDefault(other => other.Id == use.ServiceId) is not { IsJob: false } other)
-                continue;
-            string[] names = [use.Service, .. use.Aliases, other.Image.Split('@')[0].Split('/')[^1].Split(':')[0]];
-            foreach (var task in TasksOfService(other.Id, faults: false).Rows.Where(task => task.IsServing())
-                .Take(Dependencies.MaxTasks))
-                yield return new(other, task, names);
+            var running = TasksOfService(other.Id, faults: false).Rows.Where(task => task.IsServing());
+            foreach (var task in running.Take(Dependencies.MaxTasks))
+                yield return new(other, task, [use.Service, .. use.Aliases, .. products[other.Id]]);
         }
     }
 

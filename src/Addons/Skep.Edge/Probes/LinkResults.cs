@@ -101,7 +101,7 @@ internal sealed class LinkResults
 
         // On a bad link, these alternate.
         static bool IsOverlay(LinkFailure link) =>
-            link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
+            link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu or LinkFailure.Silent;
     }
 
     private void Forget(Dictionary<string, int> running)

@@ -1,11 +1,12 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Skep.Routes;
 using Skep.View.Health;
 
 namespace Skep.Hosts.Faults;
 
 /// <summary>Chooses the calls that containers try, and gathers how they and the applications' own connections end. Pure.</summary>
-internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services, HealthyState? healthy)
+internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services, HealthyState? healthy)
 {
     private const int MaxPorts = 3, MaxPerHost = 40, MaxServices = 8;
 
@@ -35,7 +36,7 @@ internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types
         return ids;
     }
 
-    /// <summary>Each container resolves its own service, as a control, and calls its dependencies and its outside peers.</summary>
+    /// <summary>Each container resolves its own service, as a control, and calls its dependencies and outside addresses.</summary>
     public IEnumerable<Call> ToTry(HostReport host) => host.Evidence.Containers.Where(box => _services.ContainsKey(box.ServiceId))
         .SelectMany(box => ToTry(host, box, _services[box.ServiceId]))
         // Deployers choose aliases, and the host's script prints them.
@@ -45,11 +46,16 @@ internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types
     /// <returns>The problem as it is, if all calls work.</returns>
     public Problem Locate(Problem problem)
     {
-        var ids = ServicesOf(problem);
+        // The other places are known already. A crash says nothing about the calls of other services.
+        var ids = problem.Place?.Step is PathStep.Task or PathStep.Dependency ? ServicesOf(problem)
+            : problem.Cause == Cause.Unhealthy || problem.Cause == Cause.NonZeroExit ? [problem.Subject.Id]
+            : [];
         var tried =
             from host in ids.Count > 0 ? hosts : []
             from call in ToTry(host)
             where host.Evidence.Calls.ContainsKey(call.Argument)
+            // A setting may name a host that has never existed.
+            where call is not { IsLookup: true, To: null } || healthy?.Of(call.Caller)?.Contains(ItemOf(call)) == true
             select call with { Result = host.Evidence.Calls[call.Argument] };
         // Calls to the problem's own service say nothing new.
         var calls = tried.Concat(Waits())
@@ -57,6 +63,23 @@ internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types
             .OrderBy(call => ids.IndexOf(call.Caller.ID));
         return FailingCall.Locate(problem, [.. calls], _containers.ToLookup(one => one.Box.ServiceId, one => one.Host));
     }
+
+    /// <summary>The outside names that containers have resolved, by their services' IDs.</summary>
+    public IEnumerable<(string Owner, Item Item)> Resolved() =>
+        from host in hosts
+        from call in ToTry(host)
+        where call is { IsLookup: true, To: null }
+            && host.Evidence.Calls.GetValueOrDefault(call.Argument, CallResult.Timeout) == CallResult.Works
+        select (call.Caller.ID, ItemOf(call));
+
+    private static Item ItemOf(Call lookup) => new("name", lookup.Name);
+
+    private static IEnumerable<string> SettingsOf(Types.Service service) =>
+        service.Spec.TaskTemplate.ContainerSpec is { } spec ? [.. spec.Env ?? [], .. spec.Command ?? [], .. spec.Args ?? []] : [];
+
+    /// <summary>In a URL, or as the value of a variable for a host.</summary>
+    [GeneratedRegex(@"(://([^@/\s]*@)?|^\w*(HOST|SERVER|ADDR)\w*=)(?<name>([a-z0-9-]+\.)+[a-z]{2,})(?=[:/]|$)")]
+    private static partial Regex OutsideName();
 
     private static bool IsNear(string own, IPEndPoint peer) =>
         $"{peer.Address}".Split('.').Take(2).SequenceEqual(own.Split('.').Take(2));
@@ -75,7 +98,9 @@ internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types
             from peer in Known(own, "peer", "waiting").Select(EndpointOf).OfType<IPEndPoint>()
             where !box.Addresses.Any(address => IsNear(address, peer)) && ServiceAt(peer) is null
             select new Call(host, box, own, null, $"{peer.Address}", peer.Port);
-        return [new(host, box, own, own, own.Spec.Name, 0), .. inside, .. outside.Take(MaxPorts)];
+        var names = SettingsOf(own).Select(setting => OutsideName().Match(setting)).Where(match => match.Success)
+            .Select(match => new Call(host, box, own, null, match.Groups["name"].Value, 0)).Distinct();
+        return [new(host, box, own, own, own.Spec.Name, 0), .. inside, .. outside.Take(MaxPorts), .. names.Take(MaxPorts)];
     }
 
     /// <summary>A blocking read of a queue waits while all is well too.</summary>
@@ -95,7 +120,5 @@ internal sealed class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyList<Types
         .Where(one => one.Box.ServiceId == service.ID).SelectMany(one => one.Box.Items).Concat(healthy?.Of(service) ?? [])
         .Where(item => sections.Contains(item.Section)).Select(item => item.Text).Distinct();
 
-    private List<NetworkUse> DependenciesOf(string serviceId) => Dependencies.Of(serviceId, _uses, id =>
-        _services[id].Spec.TaskTemplate.ContainerSpec is { } spec
-            ? [.. spec.Env ?? [], .. spec.Command ?? [], .. spec.Args ?? []] : []);
+    private List<NetworkUse> DependenciesOf(string serviceId) => Dependencies.Of(serviceId, _uses, id => SettingsOf(_services[id]));
 }

@@ -24,7 +24,7 @@ public sealed partial record Difference(Item? Extra, Item? Missing, bool HasChan
     /// <param name="others">What its peers are called.</param>
     public string Describe(string others)
     {
-        var text = Item.Section is "route" or "rule" or "neighbour" or "ipsec" or "qdisc" or "nftables"
+        var text = Item.Section is "route" or "subnet" or "rule" or "neighbour" or "ipsec" or "qdisc" or "nftables"
             ? $"{Item.Section} {Item.Text}" : Item.Text;
         var label = (Extra, HasChanged) switch
         {
@@ -63,7 +63,7 @@ internal static class Comparison
         [
             .. from one in found
                // A rule that has matched no packet does no harm, and more permissions do none either.
-               where one.Extra is null ? one.Item.Section is "route" or "docker" or "allow" or "mtu" or "file"
+               where one.Extra is null ? one.Item.Section is "route" or "subnet" or "docker" or "allow" or "mtu" or "file"
                    : one.Extra is { Section: not ("docker" or "allow" or "listener"), Count: null } or { Rise: > 0 }
                        or { Section: "qdisc" }
                where one.Extra is not { Section: "mtu" } || one.Missing is not null
@@ -81,7 +81,7 @@ internal static class Comparison
         .ExceptBy(peers.SelectMany(items => items).Where(item => item.Rise > 0).Select(item => item.Key), item => item.Key)
         .OrderByDescending(item => item.Rise);
 
-    public static bool IsSetting(Item item) => item.Section is not ("counter" or "log" or "waiting" or "peer");
+    public static bool IsSetting(Item item) => item.Section is not ("counter" or "log" or "waiting" or "peer" or "name");
 
     private static List<Difference> Between(IReadOnlyList<Item> own, IReadOnlyList<IReadOnlyList<Item>> others)
     {

@@ -8,6 +8,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 {
     private const int MaxClues = 4;
 
+    private static readonly TimeSpan s_recently = TimeSpan.FromMinutes(5);
+
     /// <summary>Causes before symptoms.</summary>
     public IReadOnlyList<Problem> Problems => [.. Faults.Select(fault => fault.Problem), .. Others];
 
@@ -29,15 +31,19 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             .Concat(containers.Select(container => container.Fault()).OfType<HostFault>())
             .OrderBy(fault => fault.NeedsSymptom).ToList();
         var suspects = differences.Suspects(calls.ServicesOf).ToList();
-        var symptoms = problems.ToLookup(problem =>
-            CauseOf(problem, faults) ?? suspects.Find(fault => CauseOf(problem, [fault]) is not null));
+        // What differs on a host that is cut off follows from that.
+        HostFault? SuspectOf(Problem problem) =>
+            suspects.Find(fault => CauseOf(problem, [fault]) is not null) is not { } suspect ? null
+            : faults.Find(fault =>
+                fault.Report == suspect.Report && !fault.NeedsSymptom && fault.Effects.HasFlag(Effects.Traffic)) ?? suspect;
+        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults) ?? SuspectOf(problem));
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None))
             .Concat(suspects.Where(symptoms.Contains)).ToList();
         Problem WithClues(Problem problem) => AddClues(problem, containers.SelectMany(one => one.CluesFor(problem))
             .Concat(differences.CluesFor(problem, calls.ServicesOf(problem), verdict?.Time ?? default))
-            .Concat(ChangesFor(problem, hosts)));
+            .Concat(ChangesFor(problem, hosts, verdict?.Time)));
         var unsure = symptoms[null].Intersect(closedPorts ?? []).Where(port => port.Cause == Cause.PortBlocked).ToList();
         var explained = shown.Select(fault => Absorb(fault, [.. symptoms[fault]]))
             .Select(fault => fault with { Problem = WithClues(fault.Problem) }).OrderByDescending(fault => fault.Problem.Severity);
@@ -85,11 +91,11 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
     private static Problem AddClues(Problem problem, IEnumerable<string> clues) =>
         problem with { Text = string.Join("\n  ", clues.Distinct().Take(MaxClues).Prepend(problem.Text)) };
 
-    private static IEnumerable<string> ChangesFor(Problem problem, IEnumerable<HostReport> hosts) =>
+    private static IEnumerable<string> ChangesFor(Problem problem, IEnumerable<HostReport> hosts, DateTimeOffset? now) =>
         from host in hosts
         where problem.Nodes.Contains(host.NodeId) && problem.Place?.Step is not (PathStep.Task or PathStep.Dependency)
         let changes = host.State?.Changes
-        where changes is not null
+        where changes is not null && !(now - changes.Age < problem.Since - s_recently)
         select changes.Describe(host.Name);
 
     /// <summary>Whether it says that connections fail, and not why.</summary>

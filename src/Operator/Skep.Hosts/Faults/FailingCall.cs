@@ -22,7 +22,7 @@ public sealed record Call(HostReport Host, Sandbox From, Types.Service Caller, T
 
     public bool IsLookup => Port == 0;
 
-    public string Target => To?.Spec.Name ?? $"{Name}:{Port}";
+    public string Target => To?.Spec.Name ?? (IsLookup ? Name : $"{Name}:{Port}");
 
     public string Argument => $"{From.Id},{Name},{Port}";
 }
@@ -35,7 +35,7 @@ internal static class FailingCall
     public static Problem Locate(Problem problem, List<Call> calls, ILookup<string, HostReport> hostsOf)
     {
         // A service need not serve each of its ports to everybody, and a crashing one has no address.
-        bool IsExcused(Call call) => call.IsLookup ? problem.Place?.Step == PathStep.Container
+        bool IsExcused(Call call) => call.IsLookup ? call.To is not null && problem.Place?.Step == PathStep.Container
             : call.Result != CallResult.Waiting && calls.Exists(other =>
                 (other.From, other.Name, other.Result, other.IsLookup) == (call.From, call.Name, CallResult.Works, false));
         var failing = calls.FindAll(call => call.Result != CallResult.Works && !IsExcused(call));
@@ -50,9 +50,9 @@ internal static class FailingCall
         var control = first.Result == CallResult.Waiting ? null
             : calls.Find(call => IsSame(call) && call.Result == CallResult.Works
                 && !clients.Exists(other => other.From == call.From));
-        var isAtCaller = control is not null || failing.Exists(call => call.From == first.From && call.IsLookup);
+        var isAtCaller = control is not null || failing.Exists(call => call.From == first.From && call.To == call.Caller);
         var (callers, servers) = (clients.ConvertAll(call => call.Host), hostsOf[first.To?.ID ?? ""].ToList());
-        var (step, name) = !isAtCaller ? (PathStep.Dependency, first.Target)
+        var (step, name) = !isAtCaller ? (first.IsLookup ? PathStep.Dns : PathStep.Dependency, first.Target)
             : (first.Result == CallResult.Unresolved ? PathStep.Dns : PathStep.Overlay, first.Caller.Spec.Name);
         var although = control is null ? "" : $", although {control.Caller.Spec.Name} on {control.Host.Name} can";
         return problem with
@@ -80,7 +80,7 @@ internal static class FailingCall
                 .Then($"If that does not help, {Run.Doctor} checks the network");
         }
         return call.To is null
-            ? Remedy.Of($"check {call.Target}, and the network on the way there")
+            ? Remedy.Of($"check {call.Target}, and {(call.IsLookup ? "the hosts' name servers" : "the network on the way there")}")
             : Remedy.Of($"check whether {call.Target} is overloaded, blocked or not listening: {Run.LastLogs(call.Target)}");
     }
 }

@@ -35,8 +35,15 @@ public sealed class FaultSearch(
     {
         var hosts = spec.Managers.Union(spec.Hosts).Take(HostInspection.MaxHosts)
             .Select(host => HostReport.Of(spec, host, new(), nodes)).ToList();
-        var outputs = await inspection.CollectAsync(hosts, _ => ["all"], cancellation);
-        HealthyState.Of(verdict.Time, With(hosts, outputs), _probes.Where(probe => probe.Works).Select(probe => probe.Key))
+        hosts = With(hosts, await inspection.CollectAsync(hosts, _ => ["all"], cancellation));
+        var calls = new Calls(hosts, services, healthy: null);
+        string[] LookupsOf(HostReport host) =>
+            [.. calls.ToTry(host).Where(call => call is { IsLookup: true, To: null }).Select(call => call.Argument)];
+        hosts = With(hosts,
+            await inspection.CollectAsync(hosts.Where(host => LookupsOf(host).Length > 0), host =>
+                ["all", .. LookupsOf(host)], cancellation));
+        var reached = _probes.Where(probe => probe.Works).Select(probe => probe.Key);
+        HealthyState.Of(verdict.Time, hosts, reached, new Calls(hosts, services, healthy: null).Resolved())
             .Write(spec.ClusterId ?? "");
     }
 

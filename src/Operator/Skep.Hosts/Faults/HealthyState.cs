@@ -10,7 +10,9 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
     private static readonly TimeSpan s_detection = TimeSpan.FromMinutes(1);
 
     /// <param name="reached">The keys of the <see cref="OutsideProbe"/>s that work.</param>
-    public static HealthyState Of(DateTimeOffset now, IReadOnlyList<HostReport> hosts, IEnumerable<string> reached)
+    public static HealthyState Of(
+        DateTimeOffset now, IReadOnlyList<HostReport> hosts, IEnumerable<string> reached,
+        params IEnumerable<(string Owner, Item Item)> more)
     {
         IEnumerable<(string Owner, IEnumerable<Item> Items)> owners =
         [
@@ -18,7 +20,7 @@ public sealed record HealthyState(DateTimeOffset At, ILookup<string, Item> Items
             .. hosts.SelectMany(host => host.Evidence.Containers).Select(box => (box.ServiceId, box.Items)),
             (Outside, reached.Select(key => new Item(Outside, key))),
         ];
-        return new(now, owners.SelectMany(one => one.Items, (one, item) => (one.Owner, Item: item))
+        return new(now, owners.SelectMany(one => one.Items, (one, item) => (one.Owner, Item: item)).Concat(more)
             .Where(one => one.Item.Section is not ("counter" or "log"))
             .DistinctBy(one => (one.Owner, one.Item.Key)).ToLookup(one => one.Owner, one => one.Item));
     }

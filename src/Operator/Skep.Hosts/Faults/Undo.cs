@@ -14,6 +14,8 @@ internal static partial class Undo
         {
             ("docker" or "bridge", _) => ["systemctl", "restart", "docker"],
             _ when difference.Extra is null => [],
+            ("iptables", [_, "-t", _, "-A", var own, ..]) when own.StartsWith("DOCKER", StringComparison.Ordinal)
+                && own != "DOCKER-USER" => [],
             // A rule without a match, or a policy, is what closes a firewall.
             ("iptables", [("iptables" or "iptables-legacy") and var program, "-t", var table, "-A", var chain, not "-j", ..]) =>
                 [program, "-t", table, "-D", chain, .. words[5..]],
@@ -22,7 +24,7 @@ internal static partial class Undo
             ("policy", [("iptables" or "iptables-legacy") and var program, .., "OUTPUT", "DROP"]) =>
                 [program, "-P", "OUTPUT", "ACCEPT"],
             ("route", not ["default", "route"]) or ("rule", _) =>
-                ["ip", difference.Item.Section, "del", .. words.Except(["linkdown"])],
+                ["ip", difference.Item.Section, "del", .. words],
             ("neighbour", [var address, "dev", var device, ..]) => ["ip", "neighbour", "del", address, "dev", device],
             ("qdisc", [var kind, "dev", var device, ..]) =>
                 ["tc", "qdisc", "del", "dev", device, kind is "ingress" or "clsact" ? kind : "root"],
@@ -38,6 +40,8 @@ internal static partial class Undo
             (["systemctl", ..], _) => $"{run} sets Docker's networks up again, and restarts the containers of {host.Name}",
             ([_, ..], _) => Remedy.Of($"if that is a mistake, {run} undoes it").Then($"Also remove it from whatever sets it"),
             (_, "resolver" or "file") => $"correct the name servers of {host.Name}, and then restart the services that need them",
+            (_, "subnet" or "iptables") when difference.Item.Text.Contains(" br-", StringComparison.Ordinal) =>
+                $"look for a local Docker network whose subnet is in use elsewhere: {host.Command("docker network ls")}",
             (_, "allow" or "policy" or "iptables" or "nftables") =>
                 Remedy.Of($"let the firewall of {host.Name} admit the cluster's traffic")
                 .Then($"{Run.AsAdmin("skep apply")} restores Skep's rules, if cluster.yaml has 'open-ports: true'"),

@@ -3,7 +3,7 @@
 . ./common.sh
 
 # The first argument has the IDs of the services whose containers are read, or is "all". The others are calls to try first:
-# CONTAINER,NAME,PORT, where port 0 only resolves the name. Counters need time to rise, so with "-" it only waits.
+# CONTAINER,NAME,PORT, where port 0 only resolves the name. Counters need time to rise, so a first call "-" waits for that.
 collect_evidence() (
     PATH=$PATH:/usr/sbin:/sbin
     services=$1; shift
@@ -13,7 +13,7 @@ collect_evidence() (
         timeout 2 xargs -r $docker container inspect --format "$format" |
         awk -v services="$services" '$3 != "" && (services == "all" || index(services, $3))' | head -n 24)
     for call; do call "$call" & done
-    [ $# = 0 ] || sleep 3
+    [ "${1:-}" != - ] || sleep 3
     wait
     defaults=$(sysctls unshare -n)
     { namespace 1 host; resolver 1 /etc/resolv.conf; new_warnings; } | scope host &
@@ -59,14 +59,15 @@ namespace() {
         /# handle/ { count = match($0, /counter packets [0-9]+/) ? substr($0, RSTART + 16) + 0 : "-"
             sub(/counter packets [0-9]+ bytes [0-9]+ /, ""); $1 = $1
             print (/(accept|return|jump|goto) / ? "allow -" : "nftables " count), table, chain ":", $0 }'
-    inside ip -4 route show table all | sed -nE 's/ src [0-9.]+//; s/^default via .*/default route/; /proto kernel/!p' | section route
+    inside ip -4 route show table all | sed -E 's/ (src [0-9.]+|linkdown)//g; s/^default via .*/default route/' | awk -v kind="$2" '
+        !/proto kernel/ { print "route -", $0 } kind == "host" && /proto kernel/ && !/table|docker/ { print "subnet -", $1, $2, $3 }'
     inside ip -4 rule show | sed -n '/from all lookup \(local\|main\|default\) *$/!s/^[0-9]*:\t//p' | section rule
     inside tc -s qdisc show | awk '$1 == "qdisc" { name = ""
             if ($2 !~ /^(noqueue|mq|fq|fq_codel|pfifo_fast)$/) { $1 = $3 = ""; $0 = $0; $1 = $1; name = $0 } }
         $1 == "Sent" && name { sub(/ refcnt [0-9]+/, "", name); print "qdisc", ($7 + 0 ? $7 + 0 : "-"), name }'
     inside ip -o link show | awk -v kind="$2" '{ sub(/[@:].*/, "", $2); isOwn = $2 ~ /^(veth|docker0|br-)/ }
         $2 ~ /^(tunl|sit|gre|erspan|ip6|ip_vti)/ { next }
-        $3 !~ /[<,]UP/ && ($2 ~ /^veth/ || !isOwn) { print "link -", $2, "state=down"; next }
+        $3 !~ /[<,]UP/ && ($2 ~ /^veth/ || !isOwn) { print "link -", $2, "state=down" }
         $3 ~ /NOARP/ && $2 ~ /^e/ { print "link -", $2, "arp=off" }
         kind == "container" && $3 ~ /NO-CARRIER/ { print "bridge -", $2, "has no carrier" }
         kind != "container" && $2 ~ /^(veth|vxlan)/ && !/ master / { print "bridge -", $2, "is detached from its bridge" }

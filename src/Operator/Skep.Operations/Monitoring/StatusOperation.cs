@@ -36,16 +36,16 @@ public static class StatusOperation
         return result;
     }
 
-    /// <summary>Gives some problems the place and the cause that skep status finds for them.</summary>
-    /// <returns>Null if the hosts cannot be asked.</returns>
+    /// <summary>Gives the problems of a project or service the places and causes that skep status finds.</summary>
+    /// <returns>Also the problems that may make anybody's requests fail. Null if the hosts cannot be asked.</returns>
     public static async Task<IReadOnlyList<Problem>?> RefineAsync(
         OperationContext context, DockerApi api, IReadOnlyList<Problem> problems, CancellationToken cancellation)
     {
-        if (!problems.Any(problem => problem.Place is not null) || context.DockerContexts is null
-            || RememberedFile.Find(TextWriter.Null) is null
+        if (context.DockerContexts is null || RememberedFile.Find(TextWriter.Null) is null
             || await DiagnoseAsync(context, api, cancellation) is not StatusResult.Current { Status.Diagnosis: { } diagnosis })
             return null;
-        return await RecentRequests.AddToAsync(api, [.. problems.Select(diagnosis.Refine).Distinct()], cancellation);
+        var shared = diagnosis.Problems.Where(problem => problem is { Place.Step: < PathStep.Task, Applications: [] });
+        return await RecentRequests.AddToAsync(api, [.. problems.Select(diagnosis.Refine).Union(shared)], cancellation);
     }
 
     private static async Task<StatusResult> DiagnoseAsync(OperationContext context, DockerApi api, CancellationToken cancellation)

@@ -21,8 +21,8 @@ public static class Dependencies
         && Regex.IsMatch(text, $@"(?i)(?<![\w-]|[^/]/){Regex.Escape(name)}(?![\w-])", RegexOptions.CultureInvariant)));
 
     /// <summary>
-    /// Those that its settings name, and the others of its application that share a network with it. One that calls the same
-    /// services, like a worker, fails with it and not before it.
+    /// Those that its settings name, and the others of its application that share a network with it. One that calls it or the
+    /// same services, like a worker, fails with it and not before it.
     /// </summary>
     /// <param name="settingsOf">The environment and the command of a service, by its ID.</param>
     /// <returns>One of the shared networks for each, the named ones first.</returns>
@@ -34,23 +34,31 @@ public static class Dependencies
         bool Calls(string caller, NetworkUse use) => AreNamed([use.Service, .. use.Aliases], settingsOf(caller).Select(Value));
         var named = near.FindAll(use => Calls(serviceId, use));
         var others = near.Except(named).Where(use => use.Project is not null && use.Project == own[0].Project)
-            .Where(use => !named.Exists(common => Calls(use.ServiceId, common)));
+            .Where(use => !named.Concat(own).Any(callee => Calls(use.ServiceId, callee)));
         return [.. named.Concat(others).Take(MaxCount)];
 
         static string Value(string setting) => setting[(setting.IndexOf('=', StringComparison.Ordinal) + 1)..];
     }
+
+    /// <summary>What its clients' logs may call a service besides its names: its image and its program, such as redis.</summary>
+    internal static IEnumerable<string> ProductsOf(ServiceRow service, IEnumerable<string> settings) =>
+        from path in settings.Where(setting => !setting.Contains('=', StringComparison.Ordinal)).Take(1).Append(service.Image)
+        let word = path.Split('@', ' ')[0].Split('/')[^1].Split(':', '-')[0]
+        where word.Length > 2 && word != service.Stack
+        select word;
 
     /// <summary>Moves a problem's place to the dependency that the new errors in the logs point to.</summary>
     /// <param name="errors">For each dependency, those that it has logged since the problem began, and not before.</param>
     internal static Problem Locate(Problem problem, IReadOnlyList<(Dependency Of, IReadOnlyList<string> Lines)> errors)
     {
         var own = (problem.LastWords ?? []).Where(LogExcerpt.IsError).ToList();
+        var isCrash = problem.Cause == Cause.NonZeroExit;
         var found = (
             from one in errors
-            let isNamed = AreNamed(one.Of.Names,
-                own.Concat(errors.Where(other => other.Of.Service != one.Of.Service).SelectMany(other => other.Lines)))
-            // A server also logs errors when a client crashes.
-            where isNamed || (one.Lines.Count > 0 && problem.Cause != Cause.NonZeroExit)
+            let others = errors.Where(other => other.Of.Service != one.Of.Service).SelectMany(other => other.Lines)
+            // A server also logs errors when a client crashes, and so do its other clients.
+            let isNamed = AreNamed(one.Of.Names, isCrash ? own : own.Concat(others))
+            where isNamed || (one.Lines.Count > 0 && !isCrash)
             where !errors.Any(other => other.Of.Service != one.Of.Service && AreNamed(other.Of.Names, one.Lines))
             orderby isNamed descending, one.Lines.Count > 0 descending
             select one).FirstOrDefault();

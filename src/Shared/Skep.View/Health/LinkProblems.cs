@@ -17,7 +17,7 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
 
     /// <summary>Whether it also keeps tasks from each other.</summary>
     public static bool BreaksOverlay(Problem problem) => problem.Cause == Cause.OverlayBlocked || problem.Cause == Cause.MtuTooSmall
-        || problem.Cause == Cause.PacketLoss || problem.Cause == Cause.GossipBlocked;
+        || problem.Cause == Cause.PacketLoss || problem.Cause == Cause.GossipBlocked || problem.Cause == Cause.ManagerUnreachable;
 
     public List<Problem> Of(IEnumerable<LinkFailure> failures)
     {
@@ -25,7 +25,8 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
             facts.Now - link.Since >= ProxyConditions.Grace && IsReady(link.From) && IsReady(link.To)).ToList();
         var problems = new List<Problem?>();
         Blame(link => link.Cause == LinkFailure.Loss, OfLoss);
-        Blame(link => link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Mtu, OfOverlay);
+        Blame(link => link.Cause is LinkFailure.Hosts or LinkFailure.Overlay or LinkFailure.Mtu,
+            (node, links) => (links.Exists(link => link.Cause == LinkFailure.Hosts) ? OfManager(node) : null) ?? OfOverlay(node, links));
         // If several edges reach no port of one node, it is not they who are cut off.
         foreach (var links in open.Where(link => link.Cause == LinkFailure.Outbound).GroupBy(link => link.To)
             .Where(to => to.Count() > 1).Take(MaxNodes).ToList())
@@ -95,11 +96,13 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
             $"on {NameOf(link.To)}, {remove} replaces the proxy");
     }
 
-    /// <summary>A manager has an entry already, which knows both of its addresses.</summary>
-    private Problem OfAddress(string node, List<LinkFailure> links) =>
-        facts.NodesById.GetValueOrDefault(node) is { Manager: ManagerRole.Unreachable } manager
-            && facts.Cluster.CauseOf(manager) is { } known ? known
-        : About(Cause.AddressLost, node, links,
+    /// <summary>A manager that is cut off has an entry already, which knows both of its addresses.</summary>
+    private Problem? OfManager(string node) => facts.NodesById.GetValueOrDefault(node) is { Manager: ManagerRole.Unreachable } manager
+        ? facts.Cluster.CauseOf(manager)
+        : null;
+
+    private Problem OfAddress(string node, List<LinkFailure> links) => OfManager(node)
+        ?? About(Cause.AddressLost, node, links,
             $"{NameOf(node)} accepts no connections from {PeersOf(node, links)} at its address, on any port.",
             Remedy.Of($"on {NameOf(node)}, {Run.AsAdmin("ip address")} must show the address with which it joined, "
                     + $"because nodes cannot change that")

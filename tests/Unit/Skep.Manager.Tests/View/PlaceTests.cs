@@ -73,6 +73,17 @@ public sealed class PlaceTests
     }
 
     [Fact]
+    public void A_service_is_also_known_by_a_product_that_no_other_runs_and_its_clients_are_no_dependencies()
+    {
+        var cluster = Failing().Service("shop_cache", "shop:1", 1, stack: "shop")
+            .Service("shop_api", "registry/web:1", 1, stack: "shop");
+        (cluster.Settings["shop_cache"], cluster.Settings["shop_api"], cluster.Settings["shop_worker"]) =
+            (["A=b", "/usr/bin/redis-server"], [], ["URL=http://web/"]);
+        Assert.Equal(["shop_db db postgres", "shop_cache cache redis", "shop_api api"],
+            cluster.Overview.Problems.Single().Dependencies.Select(one => string.Join(' ', one.Names)));
+    }
+
+    [Fact]
     public void A_deployer_gets_no_log_of_another_project()
     {
         var cluster = Failing();

@@ -40,6 +40,27 @@ public sealed partial class HostEvidenceTests
         Assert.Equal(PathStep.Task, Assert.Single(problems).Place?.Step);
     }
 
+    [Theory]
+    [InlineData("pay.example", "pay.example (DNS)")]
+    [InlineData("other.example", "shop_web on h1, h2, h3 (task)")]
+    public void An_outside_name_is_the_place_only_if_it_has_resolved_before(string former, string place)
+    {
+        var healthy = HealthyState.Of(SampleCluster.Morning, [], [], (IdOf("shop_web"), new("name", former)));
+        var problems = Diagnose(FailingRequests(),
+            name => Containers(name, "works", "works", "call=w1,pay.example,0,unresolved\ncall=w3,pay.example,0,unresolved"),
+                healthy);
+        Assert.Equal(place, $"{Assert.Single(problems).Place}");
+    }
+
+    [Fact]
+    public void A_crash_is_not_blamed_on_the_calls_of_other_services()
+    {
+        var cluster = Scenes.Applications()
+            .Service("shop_mail", "mail:1", 1, stack: "shop", odd: [("failed", "task: non-zero exit (1)", 3)]);
+        Assert.Equal(PathStep.Container, Assert.Single(Diagnose(cluster, name => Containers(name, "works", "timeout", "")))
+            .Place?.Step);
+    }
+
     private static string IdOf(string service) => Scenes.Applications().Services.Single(row => row.Name == service).Id;
 
     /// <param name="more">Each line goes to the host of its container, or else to h3.</param>

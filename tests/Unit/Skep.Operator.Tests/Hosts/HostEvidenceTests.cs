@@ -64,6 +64,7 @@ public sealed partial class HostEvidenceTests
     [InlineData("item=host policy 9 iptables -t filter -P INPUT DROP")]
     [InlineData("item=host nftables 9 inet own in: drop # handle 12")]
     [InlineData("item=host iptables 9 reboot -t filter -A INPUT -p udp -j DROP")]
+    [InlineData("item=host iptables 9 iptables -t filter -A DOCKER-ISOLATION-STAGE-2 -o docker0 -j DROP")]
     [InlineData("tunnel.edited=true")]
     public void No_advice_opens_a_firewall(string lines) =>
         Assert.Equal("skep apply", Assert.Single(Assert.Single(Diagnose(BlockedOverlay(), lines)).Remedy.Commands).Line);
@@ -218,7 +219,8 @@ public sealed partial class HostEvidenceTests
             {
                 Name = row.Name,
                 Labels = new() { [DockerLabels.Stack] = row.Stack },
-                TaskTemplate = new() { Networks = [new() { Target = "n" }] },
+                TaskTemplate = new() { Networks = [new() { Target = "n" }],
+                    ContainerSpec = new() { Env = ["PAY=https://u:p@pay.example/v1"] } },
             },
         });
         // The diagnosis knows only what the API sends.
