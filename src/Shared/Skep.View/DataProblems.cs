@@ -154,7 +154,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
 
     /// <summary>Its containers may still run and take writes, so recovery comes last.</summary>
     internal static Remedy ForSilentNode(string name) => Remedy
-        .Of($"{name} may still be running: {Run.AsAdmin("skep status")} checks that over SSH. If it is off, start it again")
+        .Of($"{name} may still be running: {Run.AsAdmin("skep status")} checks that over SSH. If it is off, start {name} again")
         .Then($"Only if it is permanently lost, {Run.AsAdmin($"skep node recover {name}")} restores its backups");
 
     internal static Problem FullDiskOf(NodeRow node, Usage used) => new(Cause.DiskFull, Severity.Warning, Subject.Of(node),

@@ -70,9 +70,10 @@ internal sealed class ContainerFaults(HostReport report, HostContainer container
                 && problem.Applications.Contains(service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack));
     }
 
-    private HostFault Suspect(Cause cause, string text, Remedy remedy) =>
-        HostFault.Suspected(report, cause, Effects.None, text, remedy)
-        .At(Place.On(service.Spec.Name == Routes.EdgeNames.Edge
-            ? PathStep.Proxy : PathStep.Task, service.Spec.Name, [report.Name])) with
-    { Explains = MayCause };
+    private HostFault Suspect(Cause cause, string text, Remedy remedy)
+    {
+        var name = service.Spec.Name;
+        var place = Place.On(Routes.EdgeNames.IsEdges(name) ? PathStep.Proxy : PathStep.Task, name, [report.Name]);
+        return HostFault.Suspected(report, cause, Effects.None, text, remedy).At(place) with { Explains = MayCause };
+    }
 }

@@ -31,12 +31,12 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             .Concat(containers.Select(container => container.Fault()).OfType<HostFault>())
             .OrderBy(fault => fault.NeedsSymptom).ToList();
         var suspects = differences.Suspects(calls.ServicesOf).ToList();
-        // What differs on a host that is cut off follows from that.
-        HostFault? SuspectOf(Problem problem) =>
-            suspects.Find(fault => CauseOf(problem, [fault]) is not null) is not { } suspect ? null
-            : faults.Find(fault =>
-                fault.Report == suspect.Report && !fault.NeedsSymptom && fault.Effects.HasFlag(Effects.Traffic)) ?? suspect;
-        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults) ?? SuspectOf(problem));
+        HostFault? FaultOf(Problem problem) => CauseOf(problem, faults) ?? suspects.Find(fault => CauseOf(problem, [fault]) is not null);
+        // The link comes first on the path, so its fault also explains what differs in that host's containers.
+        var cutOff = problems.Where(problem => problem.Place?.Step == PathStep.Link).Select(FaultOf).OfType<HostFault>().ToList();
+        var symptoms = problems.ToLookup(problem => FaultOf(problem) is var fault && suspects.Contains(fault!)
+            ? cutOff.Find(other => other.Report == fault!.Report) ?? fault
+            : fault);
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None))

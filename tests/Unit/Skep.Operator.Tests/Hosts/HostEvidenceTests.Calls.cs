@@ -61,6 +61,18 @@ public sealed partial class HostEvidenceTests
             .Place?.Step);
     }
 
+    [Fact]
+    public void A_host_whose_link_fails_explains_what_differs_in_its_containers()
+    {
+        var cluster = FailingRequests();
+        var link = new Routes.LinkFailure(cluster.Nodes[2].Id, cluster.Nodes[0].Id, Routes.LinkFailure.Outbound, s_since);
+        cluster.Probes = cluster.Probes with { Links = [link] };
+        var problem = Assert.Single(Diagnose(cluster, name =>
+            Containers(name, "works", "works", $"item=w3 resolver - the resolver does not answer\n{Input} -p tcp -j DROP")));
+        Assert.Equal(new(PathStep.Link, "h3"), problem.Place);
+        Assert.Contains("As a result: Requests to shop_web fail", problem.Text, StringComparison.Ordinal);
+    }
+
     private static string IdOf(string service) => Scenes.Applications().Services.Single(row => row.Name == service).Id;
 
     /// <param name="more">Each line goes to the host of its container, or else to h3.</param>
