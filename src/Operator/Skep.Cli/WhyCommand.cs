@@ -28,37 +28,43 @@ internal static class WhyCommand
             """) { service, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
-            var reasons = await ExplainAsync(api, new(arguments.Context(), api, new()), arguments.GetValue(service)!, cancellation);
-            var refined = reasons.Any(reason => reason.Place is not null || reason.Severity == Severity.Unknown)
-                ? await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation)
-                : null;
+            var name = arguments.GetValue(service)!;
+            var project = await FindProjectAsync(api, name, cancellation);
+            var reasons = project is null ? await ExplainAsync(api, new(arguments.Context(), api, new()), name, cancellation) : project.Problems;
+            var isUnclear = reasons.Any(reason => reason.Place is not null || reason.Severity == Severity.Unknown)
+                || project?.Conditions.Any(condition => condition.State == Condition.Unknown) == true;
+            var refined = isUnclear ? await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation) : null;
+            var answer = project is null ? refined ?? reasons : ProjectStatus.Why(project with { Problems = refined ?? reasons });
             if (arguments.GetValue(json))
             {
-                Console.WriteLine(JsonSerializer.Serialize(refined ?? reasons, ViewJson.Default.IReadOnlyListProblem));
+                Console.WriteLine(JsonSerializer.Serialize(answer, ViewJson.Default.IReadOnlyListProblem));
                 return;
             }
-            HealthOutput.Write(refined ?? reasons, DateTimeOffset.UtcNow);
+            HealthOutput.Write(answer, DateTimeOffset.UtcNow);
             if (refined is null && reasons.Any(reason => reason.Place is not null))
                 Console.Error.WriteLine("To look for a cause on the hosts, an admin with cluster.yaml can run: skep status");
         });
     }
 
-    private static async Task<IReadOnlyList<Problem>> ExplainAsync(
-        DockerApi api, ServiceNames names, string name, CancellationToken cancellation)
+    /// <returns>Null if the name is a service's or a task's.</returns>
+    private static async Task<ApplicationDetails?> FindProjectAsync(DockerApi api, string name, CancellationToken cancellation)
     {
         try
         {
-            if (await api.Services.FindByNameAsync(name, cancellation) is null
-                && await ProjectStatus.FindAsync(api, name, cancellation) is { } project)
-                return ProjectStatus.Why(project);
+            return await api.Services.FindByNameAsync(name, cancellation) is null ? await ProjectStatus.FindAsync(api, name, cancellation) : null;
         }
         // Without a quorum, only the health status can be read.
         catch (DockerException e) when (e.IsUnavailable)
         {
             if (await ProjectStatus.FindAsync(api, name, cancellation) is not { } project)
                 throw;
-            return ProjectStatus.Why(project);
+            return project;
         }
+    }
+
+    private static async Task<IReadOnlyList<Problem>> ExplainAsync(
+        DockerApi api, ServiceNames names, string name, CancellationToken cancellation)
+    {
         var fullName = await names.ExpandAsync(name, allowsProject: false, cancellation);
         var (serviceId, task) = await TaskChoice.IdentifyAsync(api, fullName, cancellation);
         var view = await ClusterViews.OpenAsync(api, cancellation);

@@ -27,7 +27,7 @@ internal sealed class ContainerFaults(HostReport report, HostContainer container
             { StoppedProcesses: [_, ..] processes } => Suspect(Cause.ContainerFrozen,
                 $"A signal such as SIGSTOP has suspended processes in the {_which}.",
                 $"{report.Command($"kill -CONT {string.Join(' ', processes)}")} resumes them"),
-            { FullMount: { } path } => Suspect(Cause.DiskFull, $"The file system at {path} in the {_which} is full.",
+            { FullMount: { } path } => Suspect(Cause.DiskFull, $"The file system at {path} in the {_which} is full, or out of inodes.",
                 Remedy.Of($"{report.Command($"docker exec {ShellWord.Quote(container.Id)} du -xh -d 2 {ShellWord.Quote(path)}")} "
                     + $"shows what fills it").Then($"Enlarge the file system, or free space that the application does not need")),
             _ when LacksNetwork() =>

@@ -77,7 +77,7 @@ internal static class FailingCall
         if (isAtCaller)
         {
             return Remedy.Of($"{Run.Restart(call.Caller.Spec.Name)} replaces its containers")
-                .Then($"If that does not help, {Run.Doctor} checks the network");
+                .Then($"If that does not help, {Run.Doctor} checks the network, and restarting Docker on {call.Host.Name} rebuilds it");
         }
         return call.To is null
             ? Remedy.Of($"check {call.Target}, and {(call.IsLookup ? "the hosts' name servers" : "the network on the way there")}")

@@ -47,8 +47,8 @@ public sealed class Remedy : IEquatable<Remedy>
     /// <summary>Leaves out the sentences that name such a command.</summary>
     public Remedy Without(CommandKind kind) => new(_steps.Where(step => step.Commands.All(command => command.Kind != kind)));
 
-    /// <summary>Keeps only the sentences that name such a command.</summary>
-    public Remedy Only(CommandKind kind) => new(_steps.Except(Without(kind)._steps));
+    /// <summary>Keeps only the main advice, and only if it is such a command.</summary>
+    public Remedy Only(CommandKind kind) => new(_steps.Take(1).Where(step => step.Commands is [var main, ..] && main.Kind == kind));
 
     public void AppendLiteral(string text) => Append(new(text, []));
 
