@@ -114,18 +114,19 @@ public abstract partial class ClusterPicture
 
     private IEnumerable<Dependency> DependenciesOf(ServiceRow service)
     {
-        var callees = Dependencies.Of(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings)
-            .Join(Services.Where(other => !other.IsJob), use => use.ServiceId, other => other.Id, (use, other) => (use, other))
+        var callees = Dependencies.ChainOf(service.Id, [.. NetworkUses], id => NeedsOf(id).Settings)
+            .Join(Services.Where(other => !other.IsJob), one => one.Use.ServiceId, other => other.Id,
+                (one, other) => (one.Use, one.Depth, other))
             .ToList();
         // A product that several of them run tells none apart.
         var products = callees.Select(callee => callee.other).Append(service)
             .SelectMany(one => Dependencies.ProductsOf(one, NeedsOf(one.Id).Settings).Distinct(), (one, word) => (one.Id, word))
             .GroupBy(one => one.word).Where(same => same.Count() == 1).ToLookup(same => same.First().Id, same => same.Key);
-        foreach (var (use, other) in callees)
+        foreach (var (use, depth, other) in callees)
         {
             var running = TasksOfService(other.Id, faults: false).Rows.Where(task => task.IsServing());
             foreach (var task in running.Take(Dependencies.MaxTasks))
-                yield return new(other, task, [use.Service, .. use.Aliases, .. products[other.Id]]);
+                yield return new(other, task, [use.Service, .. use.Aliases, .. products[other.Id]], depth);
         }
     }
 

@@ -44,5 +44,8 @@ internal static class EndedTasks
     private static Problem Evicted(ServiceCase about, TaskRow task) => about.Problem(Cause.Evicted,
         $"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: "
             + $"{string.Join(", ", about.Needs().Constraints)}.",
-        FailureCause.Of(about, task).Remedy, task.Since);
+        FailureCause.Of(about, task).Remedy, task.Since) with
+    {
+        Place = Place.On(Cause.Evicted.Step, about.Service.Name, [task.Node]),
+    };
 }

@@ -29,7 +29,7 @@ public static partial class LogExcerpt
         var newestFirst = log.Where(line => !(line.At < start)).OrderBy(line => line.At).Reverse().ToList();
         var lines = newestFirst.Where((line, index) => index < LastLines || newestFirst[0].At - line.At <= s_window)
             .Select(line => Shown(line.Text)).DistinctBy(SharedCause.WithoutNumbers).ToList();
-        var errors = lines.Skip(LastLines).Where(line => Error().IsMatch(line)).Take(EarlierErrors);
+        var errors = Messages([.. lines.Skip(LastLines).Where(line => Error().IsMatch(line))]).Take(EarlierErrors);
         return [.. lines.Take(LastLines).Concat(errors).Reverse()];
     }
 
@@ -38,7 +38,7 @@ public static partial class LogExcerpt
     {
         var lines = log.OrderBy(line => line.At).ToLookup(line => line.At >= since - (2 * s_window), line => Shown(line.Text));
         var known = lines[false].Select(SharedCause.WithoutNumbers);
-        return [.. lines[true].Where(IsError).ExceptBy(known, SharedCause.WithoutNumbers).TakeLast(EarlierErrors)];
+        return [.. Messages([.. lines[true].Where(IsError).ExceptBy(known, SharedCause.WithoutNumbers)]).TakeLast(EarlierErrors)];
     }
 
     public static bool IsError(string line) => Error().IsMatch(line) || Failure().IsMatch(line);
@@ -52,7 +52,11 @@ public static partial class LogExcerpt
             ? [.. errors, "…", .. log.TakeLast(count)]
             : [.. log.TakeLast(count)];
 
-    [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b", RegexOptions.IgnoreCase)]
+    /// <summary>Indented lines are usually the frames of a stack trace, unless there are no others.</summary>
+    private static List<string> Messages(List<string> errors) =>
+        errors.FindAll(line => line is not [' ', ..]) is [_, ..] messages ? messages : errors;
+
+    [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b|\.errors\.", RegexOptions.IgnoreCase)]
     private static partial Regex Error();
 
     [GeneratedRegex(@"\b(fail(ed|ure)|denied|refused|too many|cannot|can't|unable to|timed out|bad address|unreachable)\b",

@@ -18,7 +18,8 @@ internal static class HealthChecks
         .Concat(seen.Diagnose().ClosedPorts.Select(port => FindingOf(port, seen) with { Severity = Severity.Advice }));
 
     private static Finding FindingOf(Problem problem, Examination seen) =>
-        new(Severity.Problem, problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes", problem.Text, RemedyOf(problem, seen));
+        new(Severity.Problem, problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes",
+            problem.Place is { } place ? $"{problem.Text}\n  place: {place}" : problem.Text, RemedyOf(problem, seen));
 
     /// <summary>The reader is running skep doctor already. Only cluster.yaml tells how a node becomes a manager.</summary>
     private static string RemedyOf(Problem problem, Examination seen) => problem.Cause == Cause.TwoManagers

@@ -71,9 +71,10 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     /// <summary>The managers may not know that a host's ports fail.</summary>
     private ApplicationRow Doubt(ApplicationRow application) => application is { Health: Condition.Good, Urls: [_, ..] }
-        && Problems.FirstOrDefault(problem =>
-            problem is { Place.Step: PathStep.PublicPort or PathStep.Dns, Applications: [] }) is { } blocked
-            ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Place!.Name} may fail." }
+        && Problems.Where(problem => problem is { Place.Step: PathStep.PublicPort or PathStep.Dns, Applications: [] })
+            .Concat(Faults.Where(fault => fault.Effects == Effects.Ports).Select(fault => fault.Problem))
+            .FirstOrDefault() is { Place: { } blocked }
+            ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Name} may fail." }
             : application;
 
     private static Effects ExplainedBy(Problem problem) => (Effects)(problem.Place?.Step ?? PathStep.None);

@@ -55,12 +55,11 @@ internal static class FailingCall
         var (step, name) = !isAtCaller ? (first.IsLookup ? PathStep.Dns : PathStep.Dependency, first.Target)
             : (first.Result == CallResult.Unresolved ? PathStep.Dns : PathStep.Overlay, first.Caller.Spec.Name);
         var although = control is null ? "" : $", although {control.Caller.Spec.Name} on {control.Host.Name} can";
-        return problem with
+        var text = $"{problem.Text}\n  {first.Caller.Spec.Name} on {first.Host.Name} {Describe(first)}{although}.";
+        return (problem with { Text = text }).MoveTo(
+            Place.On(step, name, (isAtCaller ? callers : servers).Select(host => host.Name)),
+            (isAtCaller || first.To is null ? callers : servers).Select(host => host.NodeId ?? ""), AdviceFor(first, isAtCaller)) with
         {
-            Place = Place.On(step, name, (isAtCaller ? callers : servers).Select(host => host.Name)),
-            Text = $"{problem.Text}\n  {first.Caller.Spec.Name} on {first.Host.Name} {Describe(first)}{although}.",
-            Remedy = AdviceFor(first, isAtCaller).Then(problem.Remedy.Only(CommandKind.Rollback)),
-            Nodes = [.. (isAtCaller || first.To is null ? callers : servers).Select(host => host.NodeId ?? "").Distinct()],
             Peer = isAtCaller ? servers.FirstOrDefault()?.NodeId : first.Host.NodeId,
         };
     }
@@ -77,7 +76,7 @@ internal static class FailingCall
         if (isAtCaller)
         {
             return Remedy.Of($"{Run.Restart(call.Caller.Spec.Name)} replaces its containers")
-                .Then($"If that does not help, {Run.Doctor} checks the network, and restarting Docker on {call.Host.Name} rebuilds it");
+                .Then($"If that does not help, {Run.Doctor} checks the network");
         }
         return call.To is null
             ? Remedy.Of($"check {call.Target}, and {(call.IsLookup ? "the hosts' name servers" : "the network on the way there")}")

@@ -43,7 +43,7 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
         await HostLoop.AskAsync(clock, hosts.Where(host => host.State is not null).Take(MaxHosts), host => host.Host.Target,
             async (host, stop) => outputs[host.Host.Target] =
                 new(await ssh.RunAsync(host.Host.Target, HostScript.CollectEvidence, arguments(host), cancellation: stop)),
-            (_, _) => { }, cancellation, s_hostTimeout);
+            (_, _) => { }, cancellation, 2 * s_hostTimeout);
         return outputs;
     }
 

@@ -23,7 +23,7 @@ internal static partial class Undo
                 ["nft", "delete", "rule", family, table, chain.TrimEnd(':'), "handle", handle],
             ("policy", [("iptables" or "iptables-legacy") and var program, .., "OUTPUT", "DROP"]) =>
                 [program, "-P", "OUTPUT", "ACCEPT"],
-            ("route", not ["default", "route"]) or ("rule", _) =>
+            ("route", not ["default"]) or ("rule", _) =>
                 ["ip", difference.Item.Section, "del", .. words],
             ("neighbour", [var address, "dev", var device, ..]) => ["ip", "neighbour", "del", address, "dev", device],
             ("qdisc", [var kind, "dev", var device, ..]) =>

@@ -12,8 +12,10 @@ collect_evidence() (
     containers=$(timeout 2 $docker ps -q --filter label=com.docker.swarm.task | head -n 100 |
         timeout 2 xargs -r $docker container inspect --format "$format" |
         awk -v services="$services" '$3 != "" && (services == "all" || index(services, $3))' | head -n 24)
-    for call; do call "$call" & done
-    [ "${1:-}" != - ] || sleep 3
+    results=$(for call; do call "$call" 2 & done; [ "${1:-}" != - ] || sleep 3)
+    echo "$results" | grep ',works$'
+    # On a busy host, so many calls at once can time out by themselves. Only a second failure counts.
+    for call in $(echo "$results" | sed -n '/,works$/!s/^call=\(.*\),.*/\1/p'); do call "$call" 4 & done
     wait
     defaults=$(sysctls unshare -n)
     { namespace 1 host; resolver 1 /etc/resolv.conf; new_warnings; } | scope host &
@@ -59,7 +61,7 @@ namespace() {
         /# handle/ { count = match($0, /counter packets [0-9]+/) ? substr($0, RSTART + 16) + 0 : "-"
             sub(/counter packets [0-9]+ bytes [0-9]+ /, ""); $1 = $1
             print (/(accept|return|jump|goto) / ? "allow -" : "nftables " count), table, chain ":", $0 }'
-    inside ip -4 route show table all | sed -E 's/ (src [0-9.]+|linkdown)//g; s/^default via .*/default route/' | awk -v kind="$2" '
+    inside ip -4 route show table all | sed -E 's/ (src [0-9.]+|linkdown)//g; s/^default via .*/default/' | awk -v kind="$2" '
         !/proto kernel/ { print "route -", $0 } kind == "host" && /proto kernel/ && !/table|docker/ { print "subnet -", $1, $2, $3 }'
     inside ip -4 rule show | sed -n '/from all lookup \(local\|main\|default\) *$/!s/^[0-9]*:\t//p' | section rule
     inside tc -s qdisc show | awk '$1 == "qdisc" { name = ""
@@ -75,11 +77,12 @@ namespace() {
     case $2 in host) sysctls ;; container) sysctls inside | grep -v /conf/eth | grep -vxF "$defaults" ;; esac | section sysctl
     [ "$2" != overlay ] || return 0
     inside ip -4 neighbour show nud permanent | section neighbour
-    inside ip xfrm policy list action block | grep '^src' | section ipsec
+    # Docker marks the policies of its encrypted networks.
+    inside ip -o xfrm policy list | grep -v 'mark 0xd0c4e3\|socket' | tr -s '\\\t ' ' ' | section ipsec
     inside cat /proc/net/snmp /proc/net/netstat /proc/net/dev | awk '
         $1 ~ /^[A-Z].*:$/ && $2 !~ /^-?[0-9]/ { split($0, names) ; next }
         $1 ~ /^[A-Z].*:$/ { for (i = 2; i <= NF; i++)
-            if (names[i] ~ /Err|Drop|Discard|NoRoute|Overflow|Filter|Fails/) print "counter", $i, $1, names[i] }
+            if (names[i] ~ /Err|Drop|Discard|NoRoute|Overflow|Filter|Fails/ && names[i] !~ /Defer/) print "counter", $i, $1, names[i] }
         $1 ~ /^[a-z].*:$/ && $1 !~ /^veth/ { print "counter", $4 + $5 + $12 + $13, $1, "errors and drops" }'
     # Connections that are not accepted, or whose last request has no answer yet.
     [ "$2" != container ] || inside ss -Htani | sed 's/\[::ffff://g; s/\]:/:/g' | awk '
@@ -88,9 +91,10 @@ namespace() {
             if (state == "LISTEN" && !isLocal) { served[port]; print "listener -", port }
             if (state == "LISTEN" && $2 > $3) print "queue - the accept queue of port", port, "is full"
             if (state != "LISTEN" && !isLocal) peers[peer] = port; next }
-        { sent = value("lastsnd"); got = value("lastrcv") }
+        # If both times are the same, a delayed ACK shows that the request came last.
+        { sent = value("lastsnd"); got = value("lastrcv"); delay = sent - value("lastack") }
         !isLocal && sent > 500 && (state == "SYN-SENT" || state ~ /^(ESTAB|FIN-WAIT)/ &&
-            (sent < got || sent == got && value("data_segs_out") > value("data_segs_in"))) { waits[peer] }
+            (sent < got || sent == got && delay > 20 && delay < 500)) { waits[peer] }
         END { for (peer in peers) if (!(peers[peer] in served)) print (peer in waits ? "waiting -" : "peer -"), peer }'
 }
 
@@ -110,17 +114,18 @@ process() {
     awk '/^Max (open files|processes|file size)/ { print "limit -", "max", $2 (NF > 5 ? " " $3 : "") "=" $(NF - 2) }' "/proc/$1/limits"
 }
 
+# call CALL SECONDS
 call() {
     id=${1%%,*} port=${1##*,} name=${1#*,}; name=${name%,*}
     echo "$containers" | grep "^$id " | while read -r _ pid _ _ file; do
         # In a mount namespace of its own, the host's getent reads the container's files.
-        addresses=$(timeout 2 nsenter -t "$pid" -n unshare -m sh -c '
+        addresses=$(timeout "$2" nsenter -t "$pid" -n unshare -m sh -c '
             mount --bind "$1" /etc/resolv.conf && mount --bind "${1%/*}/hosts" /etc/hosts || exit
             echo mounted; getent -s "hosts:files dns" ahostsv4 -- "$2"' sh "$file" "$name")
         [ -n "$addresses" ] || return
         [ "$addresses" != mounted ] || { echo "call=$1,unresolved"; return; }
         for address in $(echo "$addresses" | awk '$2 == "STREAM" { print $1 }' | head -n 3); do
-            { [ "$port" = 0 ] || timeout 2 nsenter -t "$pid" -n bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "$port"; echo $?; } &
+            { [ "$port" = 0 ] || timeout "$2" nsenter -t "$pid" -n bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "$port"; echo $?; } &
         done | awk -v call="$1" '$1 > code { code = $1 }
             END { print "call=" call "," (code == 124 ? "timeout" : code == 1 ? "refused" : "works") }'
     done

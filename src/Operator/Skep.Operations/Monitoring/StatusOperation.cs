@@ -44,7 +44,8 @@ public static class StatusOperation
         if (context.DockerContexts is null || RememberedFile.Find(TextWriter.Null) is null
             || await DiagnoseAsync(context, api, cancellation) is not StatusResult.Current { Status.Diagnosis: { } diagnosis })
             return null;
-        var shared = diagnosis.Problems.Where(problem => problem is { Place.Step: < PathStep.Task, Applications: [] });
+        var shared = diagnosis.Problems.Where(problem => problem is { Applications: [] }
+            and ({ Place.Step: < PathStep.Task } or { Place: not null, Subject.Kind: not SubjectKind.Service }));
         return await RecentRequests.AddToAsync(api, [.. problems.Select(diagnosis.Refine).Union(shared)], cancellation);
     }
 

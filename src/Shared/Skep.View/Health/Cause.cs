@@ -41,7 +41,7 @@ public sealed record Cause(string Name)
     public static readonly Cause UpdatePaused = new("update-paused");
     public static readonly Cause ScaledToZero = At(PathStep.Manager, "scaled-to-zero");
     public static readonly Cause NoMatchingNode = At(PathStep.Manager, "no-matching-node");
-    public static readonly Cause Evicted = At(PathStep.Container, "evicted");
+    public static readonly Cause Evicted = At(PathStep.Manager, "evicted");
     public static readonly Cause Affinity = new("affinity");
 
     // Tasks that fail.

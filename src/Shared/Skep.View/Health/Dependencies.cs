@@ -5,7 +5,8 @@ namespace Skep.View.Health;
 
 /// <summary>A service that another one may call, with one of its running tasks.</summary>
 /// <param name="Names">What settings and logs may call it.</param>
-public sealed record Dependency(ServiceRow Service, TaskRow Task, IReadOnlyList<string> Names);
+/// <param name="Depth">1 if the service calls it, 2 if such a dependency does, and so on.</param>
+public sealed record Dependency(ServiceRow Service, TaskRow Task, IReadOnlyList<string> Names, int Depth);
 
 /// <summary>Finds what a service may call, and which of those its logs and theirs show as failing. Pure.</summary>
 public static class Dependencies
@@ -13,7 +14,7 @@ public static class Dependencies
     /// <summary>Of each dependency. Each task costs a read of a log.</summary>
     internal const int MaxTasks = 3;
 
-    private const int MaxCount = 4;
+    private const int MaxCount = 4, MaxChain = 6;
 
     /// <summary>Whether one of the texts has one of the names as a word, and not as a part of a path.</summary>
     public static bool AreNamed(IEnumerable<string> names, IEnumerable<string> texts) => texts.Any(text => names.Any(name =>
@@ -31,13 +32,27 @@ public static class Dependencies
         var own = uses.Where(use => use.ServiceId == serviceId).ToList();
         var near = uses.Where(use => use.ServiceId != serviceId && own.Exists(mine => mine.Network == use.Network))
             .GroupBy(use => use.ServiceId, (_, shared) => shared.MaxBy(use => use.Aliases.Count)!).ToList();
-        bool Calls(string caller, NetworkUse use) => AreNamed([use.Service, .. use.Aliases], settingsOf(caller).Select(Value));
+        bool Calls(string caller, NetworkUse use) => IsNamedIn(settingsOf(caller), use);
         var named = near.FindAll(use => Calls(serviceId, use));
         var others = near.Except(named).Where(use => use.Project is not null && use.Project == own[0].Project)
             .Where(use => !named.Concat(own).Any(callee => Calls(use.ServiceId, callee)));
         return [.. named.Concat(others).Take(MaxCount)];
+    }
 
-        static string Value(string setting) => setting[(setting.IndexOf('=', StringComparison.Ordinal) + 1)..];
+    /// <summary>Its dependencies, and those that their settings name in turn.</summary>
+    internal static List<(NetworkUse Use, int Depth)> ChainOf(
+        string serviceId, IReadOnlyList<NetworkUse> uses, Func<string, IEnumerable<string>> settingsOf)
+    {
+        IEnumerable<(NetworkUse Use, int Depth)> NamedBy(string caller, int depth) =>
+            Of(caller, uses, settingsOf).Where(use => IsNamedIn(settingsOf(caller), use)).Select(use => (use, depth));
+        var chain = NamedBy(serviceId, 1).ToList();
+        for (var next = 0; next < chain.Count && chain.Count < MaxChain; next++)
+        {
+            var known = chain.Select(one => one.Use.ServiceId).Append(serviceId).ToList();
+            chain.AddRange(NamedBy(chain[next].Use.ServiceId, chain[next].Depth + 1).ExceptBy(known, one => one.Use.ServiceId));
+        }
+        return [.. chain.UnionBy(Of(serviceId, uses, settingsOf).Select(use => (Use: use, Depth: 1)), one => one.Use.ServiceId)
+            .Take(MaxChain)];
     }
 
     /// <summary>What its clients' logs may call a service besides its names: its image and its program, such as redis.</summary>
@@ -60,19 +75,23 @@ public static class Dependencies
             let isNamed = AreNamed(one.Of.Names, isCrash ? own : own.Concat(others))
             where isNamed || (one.Lines.Count > 0 && !isCrash)
             where !errors.Any(other => other.Of.Service != one.Of.Service && AreNamed(other.Of.Names, one.Lines))
-            orderby isNamed descending, one.Lines.Count > 0 descending
+            // Errors travel up the chain.
+            orderby one.Lines.Count > 0 ? one.Of.Depth : 1 descending, isNamed descending, one.Lines.Count > 0 descending
             select one).FirstOrDefault();
         if (found.Of is not { Service: var service, Task: var task })
             return problem;
         var evidence = found.Lines.Count > 0 ? "has logged new errors since then" : "is named in the new errors";
-        return problem with
+        var tasks = errors.Where(one => one.Of.Service == service && (one.Lines.Count > 0 || found.Lines.Count == 0))
+            .Select(one => one.Of.Task).ToList();
+        var place = Place.On(PathStep.Dependency, service.Name, tasks.Select(one => one.Node));
+        Remedy remedy = $"check {service.Name}, and the settings with which it is called: {Run.Logs(service)}";
+        return problem.MoveTo(place, tasks.Select(one => one.NodeId), remedy) with
         {
-            Place = Place.On(PathStep.Dependency, service.Name, [task.Node]),
-            Nodes = [task.NodeId],
             Text = $"{problem.Text}\n  {service.Name}, which it may depend on, {evidence}.",
             LastWords = [.. problem.LastWords ?? [], .. found.Lines.Select(line => $"{task.Name}: {line}")],
-            Remedy = Remedy.Of($"check {service.Name}, and the settings with which {problem.Subject.Name} calls it: {Run.Logs(service)}")
-                .Then(problem.Remedy.Only(CommandKind.Rollback)),
         };
     }
+
+    private static bool IsNamedIn(IEnumerable<string> settings, NetworkUse use) => AreNamed(
+        [use.Service, .. use.Aliases], settings.Select(setting => setting[(setting.IndexOf('=', StringComparison.Ordinal) + 1)..]));
 }

@@ -93,11 +93,12 @@ internal sealed class ReleaseConditions(HealthFacts facts)
         }
         if (current is null)
             yield break;
-        if (_drift.Of(current.Labels, services, suffix) is var (severity, change))
+        if (_drift.Of(current.Labels, services, suffix) is var (severity, change, place))
         {
             yield return new(Cause.ReleaseDrift, severity, subject,
                 $"{application} no longer runs release {current.Number}: {change}.",
-                restore.Then($"If the change is wanted, make it in the Compose file, and deploy"));
+                restore.Then($"If the change is wanted, make it in the Compose file, and deploy"))
+            { Place = place };
         }
     }
 }

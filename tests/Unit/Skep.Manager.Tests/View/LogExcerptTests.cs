@@ -18,6 +18,8 @@ public sealed class LogExcerptTests
     [Theory]
     [InlineData("a|b|c|disk full|GET /1|GET /2|GET /3|GET /4", 1, "b|c|disk full|GET /4")]
     [InlineData("starting|PANIC: no checkpoint|a|b|c|d|e", 1, "PANIC: no checkpoint|b|c|d|e")]
+    [InlineData("psycopg.errors.DiskFull: no|  in error(x)|  self.error(|a|b|c|d", 1, "psycopg.errors.DiskFull: no|a|b|c|d")]
+    [InlineData("fail: Orders|  System.IO.IOException: no|a|b|c|d", 1, "  System.IO.IOException: no|a|b|c|d")]
     [InlineData("ERROR: long ago|GET /1|GET /2|GET /3|GET /4", 5, "GET /4")]
     [InlineData("a|b|c|d|e", 3600, "b|c|d|e")]
     [InlineData("", 1, "")]

@@ -42,6 +42,14 @@ public sealed class PlaceTests
         Assert.Equal(problem.Place, cluster.Application("shop")!.Problems[0].Place);
     }
 
+    [Theory]
+    [InlineData("a removed service", "billing_api (manager)")]
+    [InlineData("a removed route", "shop.example.com (proxy)")]
+    [InlineData("a port that is no longer published", "port 15432 of shop_db (public port)")]
+    [InlineData("a removed backup schedule", "")]
+    public void What_a_release_has_lost_is_the_place(string fault, string place) =>
+        Assert.Equal(place, $"{Assert.Single(HealthReportTests.Staged(fault).Overview.Problems).Place}");
+
     /// <param name="db">A line that begins with "old" is also in the log from before the problem.</param>
     [Theory]
     [InlineData("", "FATAL: too many clients", "", "shop_db")]
@@ -70,6 +78,29 @@ public sealed class PlaceTests
             Assert.StartsWith($"{place} on ", problem.Place!.Name, StringComparison.Ordinal);
             Assert.Equal(place == "shop_db" && db.Length > 0, problem.LastWords!.Contains($"shop_db.1: {db}"));
         }
+    }
+
+    [Theory]
+    [InlineData("shop_api", "shop_api")]
+    [InlineData("shop_api shop_db", "shop_db")]
+    public void The_last_service_of_a_chain_that_has_new_errors_is_the_place(string failing, string place)
+    {
+        var cluster = Failing().Service("shop_api", "api:1", 2, stack: "shop");
+        (cluster.Settings["shop_web"], cluster.Settings["shop_api"]) = (["API=http://api/"], ["DB=db"]);
+        var problem = cluster.Overview.Problems.Single() with { LastWords = ["error: http://api/ says 500"] };
+        IReadOnlyList<string> LinesOf(Dependency one) => failing.Split(' ').Contains(one.Service.Name) ? ["ERROR: no"] : [];
+        var found = Dependencies.Locate(problem, [.. problem.Dependencies.Select(one => (one, LinesOf(one)))]);
+        Assert.StartsWith($"{place} on ", found.Place!.Name, StringComparison.Ordinal);
+        Assert.Equal(cluster.TasksOf(new() { Service = IdOf(cluster, place) }).Rows.Select(task => task.NodeId).Distinct(), found.Nodes);
+    }
+
+    [Fact]
+    public void An_update_since_which_requests_have_never_worked_stays_the_place()
+    {
+        var problem = Failing().Overview.Problems.Single() with { Remedy = Run.RollBack("shop_web") };
+        var found = Dependencies.Locate(problem, [.. problem.Dependencies.Select(one => (one, (IReadOnlyList<string>)["ERROR: no"]))]);
+        Assert.Equal((problem.Place, problem.Remedy), (found.Place, found.Remedy));
+        Assert.Contains("shop_db, which it may depend on", found.Text, StringComparison.Ordinal);
     }
 
     [Fact]

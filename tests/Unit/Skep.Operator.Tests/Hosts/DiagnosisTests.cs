@@ -135,10 +135,13 @@ public sealed class DiagnosisTests
         Assert.EndsWith(" /run", Assert.Single(problem.Remedy.Commands).Line, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void No_route_counts_as_good_while_a_host_blocks_its_ports()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void No_route_counts_as_good_while_a_host_blocks_its_ports(bool wasRemoved)
     {
-        var fault = HostFault.Suspected(Report("n", new()), Cause.PortBlocked, Effects.Ports, "", Remedy.None);
+        var cause = wasRemoved ? Cause.EngineDown : Cause.PortBlocked;
+        var fault = HostFault.Suspected(Report("n", new()), cause, Effects.Ports, "", Remedy.None);
         var applications = new Diagnosis([fault], []).ApplyTo(Scenes.Applications().Overview).Applications!.Rows;
         Assert.Equal([Condition.Unknown], applications.Select(application => application.Health).Distinct());
     }
