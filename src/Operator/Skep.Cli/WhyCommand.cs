@@ -30,7 +30,7 @@ internal static class WhyCommand
             using var api = DockerApi.Connect(arguments.GetValue(host), retry: RetryPolicy.NoWait);
             var name = arguments.GetValue(service)!;
             var project = await FindProjectAsync(api, name, cancellation);
-            var reasons = project is null ? await ExplainAsync(api, new(arguments.Context(), api, new()), name, cancellation) : project.Problems;
+            var reasons = project?.Problems ?? await ExplainAsync(api, new(arguments.Context(), api, new()), name, cancellation);
             var isUnclear = reasons.Any(reason => reason.Place is not null || reason.Severity == Severity.Unknown)
                 || project?.Conditions.Any(condition => condition.State == Condition.Unknown) == true;
             var refined = isUnclear ? await StatusOperation.RefineAsync(arguments.Context(), api, reasons, cancellation) : null;
@@ -51,7 +51,9 @@ internal static class WhyCommand
     {
         try
         {
-            return await api.Services.FindByNameAsync(name, cancellation) is null ? await ProjectStatus.FindAsync(api, name, cancellation) : null;
+            return await api.Services.FindByNameAsync(name, cancellation) is null
+                ? await ProjectStatus.FindAsync(api, name, cancellation)
+                : null;
         }
         // Without a quorum, only the health status can be read.
         catch (DockerException e) when (e.IsUnavailable)

@@ -150,7 +150,8 @@ public sealed class DoctorTests
     {
         var overview = Sample.Scenes.Make("fire").Overview;
         var findings = Checks.Run(Healthy() with { Overview = overview });
-        Assert.Equal(overview.Problems.Select(problem => problem.Text), findings.Select(finding => finding.Problem));
+        Assert.Equal(overview.Problems.Select(problem => problem.Text + (problem.Place is null ? "" : $"\n  place: {problem.Place}")),
+            findings.Select(finding => finding.Problem));
         Assert.Contains(overview.Problems, problem => problem.Remedy.Has(Skep.View.Health.CommandKind.Doctor));
         Assert.All(findings, finding => Assert.DoesNotMatch("skep doctor|`", finding.Remedy));
         Assert.Empty(Checks.Run(Healthy() with { Overview = Sample.Scenes.Make("healthy").Overview }));
