@@ -57,9 +57,14 @@ internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyLi
             // A setting may name a host that has never existed.
             where call is not { IsLookup: true, To: null } || healthy?.Of(call.Caller)?.Contains(ItemOf(call)) == true
             select call with { Result = host.Evidence.Calls[call.Argument] };
+        // If only the replicas of one node fail, what all of them depend on is not to blame.
+        var isLocal = problem is { Place.Step: PathStep.Task, Nodes: [var node] }
+            && _containers.Exists(one => one.Box.ServiceId == problem.Subject.Id && one.Host.NodeId != node);
         // Calls to the problem's own service say nothing new.
         var calls = tried.Concat(Waits())
             .Where(call => ids.Contains(call.Caller.ID) && (call.IsLookup || call.To?.ID != problem.Subject.Id))
+            .Where(call => !isLocal || call.Result == CallResult.Works
+                || (call.Caller.ID == problem.Subject.Id && problem.Nodes.Contains(call.Host.NodeId)))
             .OrderBy(call => ids.IndexOf(call.Caller.ID));
         return FailingCall.Locate(problem, [.. calls], _containers.ToLookup(one => one.Box.ServiceId, one => one.Host));
     }

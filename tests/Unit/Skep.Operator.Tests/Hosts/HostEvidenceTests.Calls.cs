@@ -30,6 +30,20 @@ public sealed partial class HostEvidenceTests
         Assert.Contains(text, problem.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("w1", PathStep.Task)]
+    [InlineData("d2", PathStep.Task)]
+    [InlineData("w3", PathStep.Dependency)]
+    public void If_only_one_node_fails_only_its_own_calls_count(string waiting, PathStep step)
+    {
+        var cluster = FailingRequests();
+        var task = cluster.TasksOf(new() { Service = IdOf("shop_web") }).Rows.First(row => row.Node == "h3");
+        Routes.RequestGroup[] groups = [new(Routes.RequestGroup.Task, task.Id, new(30, 30, 0))];
+        cluster.Probes = cluster.Probes with { Requests = [new("shop_web", new(100, 30, 0), s_since) { Groups = groups }] };
+        var problems = Diagnose(cluster, name => Containers(name, "works", "works", $"item={waiting} waiting - 203.0.113.5:443"));
+        Assert.Equal(step, Assert.Single(problems).Place?.Step);
+    }
+
     [Fact]
     public void A_connection_that_waited_while_all_was_well_is_not_the_place()
     {
