@@ -56,8 +56,10 @@ public static class PublicPorts
             from host in spec.Hosts
             join node in nodes.IntersectBy(ids, node => node.Id) on host.Target.ToString() equals node.Host
             from port in s_ports
-            select new OutsideProbe(node.Id, node.Hostname, host.Target.Host,
-                port) { Hostname = urls.Find(uri => uri.Port == port)?.Host };
+            select new OutsideProbe(node.Id, node.Hostname, host.Target.Host, port)
+            {
+                Hostname = urls.Find(uri => uri.Port == port)?.Host,
+            };
         return ofNodes.Concat(urls.Take(MaxHostnames)
             .Select(uri => new OutsideProbe(null, uri.Host, uri.Host, uri.Port) { Hostname = uri.Host }));
     }

@@ -219,8 +219,11 @@ public sealed partial class HostEvidenceTests
             {
                 Name = row.Name,
                 Labels = new() { [DockerLabels.Stack] = row.Stack },
-                TaskTemplate = new() { Networks = [new() { Target = "n" }],
-                    ContainerSpec = new() { Env = ["PAY=https://u:p@pay.example/v1"] } },
+                TaskTemplate = new()
+                {
+                    Networks = [new() { Target = "n" }],
+                    ContainerSpec = new() { Env = ["PAY=https://u:p@pay.example/v1"] },
+                },
             },
         });
         // The diagnosis knows only what the API sends.
