@@ -36,9 +36,11 @@ public static partial class LogExcerpt
     /// <summary>The last errors since a problem began that the log did not have before, apart from their numbers.</summary>
     public static IReadOnlyList<string> NewErrors(IEnumerable<TimedLine> log, DateTimeOffset since)
     {
-        var lines = log.OrderBy(line => line.At).ToLookup(line => line.At >= since - (2 * s_window), line => Shown(line.Text));
-        var known = lines[false].Select(SharedCause.WithoutNumbers);
-        return [.. Messages([.. lines[true].Where(IsError).ExceptBy(known, SharedCause.WithoutNumbers)]).TakeLast(EarlierErrors)];
+        var lines = log.OrderBy(line => line.At).Select(line => line with { Text = Shown(line.Text) }).ToList();
+        // Those in between may be the first of this problem, or the last of a former one.
+        var known = lines.Where(line => line.At < since - (2 * s_window)).Select(line => SharedCause.WithoutNumbers(line.Text));
+        var errors = lines.Where(line => line.At >= since - s_window).Select(line => line.Text).Where(IsError);
+        return [.. Messages([.. errors.ExceptBy(known, SharedCause.WithoutNumbers)]).TakeLast(EarlierErrors)];
     }
 
     public static bool IsError(string line) => Error().IsMatch(line) || Failure().IsMatch(line);

@@ -57,13 +57,10 @@ internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyLi
             // A setting may name a host that has never existed.
             where call is not { IsLookup: true, To: null } || healthy?.Of(call.Caller)?.Contains(ItemOf(call)) == true
             select call with { Result = host.Evidence.Calls[call.Argument] };
-        // If only the replicas of one node fail, what all of them depend on is not to blame.
-        var isLocal = problem is { Place.Step: PathStep.Task, Nodes: [var node] }
-            && _containers.Exists(one => one.Box.ServiceId == problem.Subject.Id && one.Host.NodeId != node);
         // Calls to the problem's own service say nothing new.
         var calls = tried.Concat(Waits())
             .Where(call => ids.Contains(call.Caller.ID) && (call.IsLookup || call.To?.ID != problem.Subject.Id))
-            .Where(call => !isLocal || call.Result == CallResult.Works
+            .Where(call => !problem.IsSingledOut || call.Result == CallResult.Works
                 || (call.Caller.ID == problem.Subject.Id && problem.Nodes.Contains(call.Host.NodeId)))
             .OrderBy(call => ids.IndexOf(call.Caller.ID));
         return FailingCall.Locate(problem, [.. calls], _containers.ToLookup(one => one.Box.ServiceId, one => one.Host));
@@ -86,8 +83,9 @@ internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyLi
     [GeneratedRegex(@"(://([^@/\s]*@)?|^\w*(HOST|SERVER|ADDR)\w*=)(?<name>([a-z0-9-]+\.)+[a-z]{2,})(?=[:/]|$)")]
     private static partial Regex OutsideName();
 
-    private static bool IsNear(string own, IPEndPoint peer) =>
-        $"{peer.Address}".Split('.').Take(2).SequenceEqual(own.Split('.').Take(2));
+    /// <summary>The address of a former task, or of one on a host that does not answer, must not look like an outside one.</summary>
+    private static bool MayBeTask(Sandbox box, IPEndPoint peer) =>
+        box.Addresses.Any(own => $"{peer.Address}".Split('.').Take(2).SequenceEqual(own.Split('.').Take(2)));
 
     private static IPEndPoint? EndpointOf(string text) => IPEndPoint.TryParse(text, out var endpoint) ? endpoint : null;
 
@@ -98,10 +96,9 @@ internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyLi
             let name = use.Aliases.Count > 0 ? use.Aliases[0] : use.Service
             from port in Known(_services[use.ServiceId], "listener").Take(MaxPorts)
             select new Call(host, box, own, _services[use.ServiceId], name, HostOutput.Number(port));
-        // Addresses of tasks change, so a former one would look like an outside one.
         var outside =
             from peer in Known(own, "peer", "waiting").Select(EndpointOf).OfType<IPEndPoint>()
-            where !box.Addresses.Any(address => IsNear(address, peer)) && ServiceAt(peer) is null
+            where !MayBeTask(box, peer) && ServiceAt(peer) is null
             select new Call(host, box, own, null, $"{peer.Address}", peer.Port);
         var names = SettingsOf(own).Select(setting => OutsideName().Match(setting)).Where(match => match.Success)
             .Select(match => new Call(host, box, own, null, match.Groups["name"].Value, 0)).Distinct();
@@ -114,7 +111,9 @@ internal sealed partial class Calls(IReadOnlyList<HostReport> hosts, IReadOnlyLi
         join service in services on one.Box.ServiceId equals service.ID
         let usual = healthy?.Of(service)?.Where(item => item.Section == "waiting").Select(item => item.Text) ?? []
         from peer in one.Box.All("waiting").Except(usual).Select(EndpointOf).OfType<IPEndPoint>()
-        select new Call(one.Host, one.Box, service, ServiceAt(peer), $"{peer.Address}", peer.Port) { Result = CallResult.Waiting };
+        let target = ServiceAt(peer)
+        where target is not null || !MayBeTask(one.Box, peer)
+        select new Call(one.Host, one.Box, service, target, $"{peer.Address}", peer.Port) { Result = CallResult.Waiting };
 
     private Types.Service? ServiceAt(IPEndPoint peer) => services.FirstOrDefault(service =>
         service.Endpoint.VirtualIPs?.Exists(vip => vip.Addr.Split('/')[0] == $"{peer.Address}") == true

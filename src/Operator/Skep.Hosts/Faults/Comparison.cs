@@ -81,7 +81,7 @@ internal static class Comparison
         .ExceptBy(peers.SelectMany(items => items).Where(item => item.Rise > 0).Select(item => item.Key), item => item.Key)
         .OrderByDescending(item => item.Rise);
 
-    public static bool IsSetting(Item item) => item.Section is not ("counter" or "log" or "waiting" or "peer" or "name");
+    public static bool IsSetting(Item item) => item.Section is not ("counter" or "log" or "waiting" or "peer" or "name" or "gateway");
 
     private static List<Difference> Between(IReadOnlyList<Item> own, IReadOnlyList<IReadOnlyList<Item>> others)
     {

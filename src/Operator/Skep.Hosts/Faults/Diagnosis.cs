@@ -24,7 +24,7 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         IReadOnlyList<Problem>? closedPorts = null, HealthyState? healthy = null)
     {
         var (calls, differences) = (new Calls(hosts, services, healthy), new Differences(hosts, services, healthy));
-        List<Problem> problems = [.. (verdict?.Problems ?? []).Select(calls.Locate), .. closedPorts ?? []];
+        List<Problem> problems = [.. closedPorts ?? [], .. (verdict?.Problems ?? []).Select(calls.Locate)];
         var hasLeader = verdict is { IsOutdated: false };
         var containers = hosts.SelectMany(host => ContainerFaults.Of(host, services)).ToList();
         var faults = hosts.SelectMany(host => HostFaults.Of(host, [.. hosts.Where(peer => peer.Host != host.Host)], hasLeader))

@@ -13,6 +13,8 @@ internal sealed class Differences(IReadOnlyList<HostReport> hosts, IReadOnlyList
     [
         .. hosts.SelectMany(host => host.Addresses),
         .. hosts.SelectMany(host => host.Evidence.Containers).SelectMany(box => box.Addresses.Concat(box.All("waiting")))
+            .Concat(hosts.SelectMany(host => host.Evidence.Scopes.Values).SelectMany(items => items)
+                .Where(item => item.Section == "gateway").Select(item => item.Text))
             .Select(text => IPEndPoint.TryParse(text, out var endpoint) ? endpoint.Address : null).OfType<IPAddress>(),
     ];
 

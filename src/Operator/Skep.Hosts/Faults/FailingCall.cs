@@ -55,11 +55,12 @@ internal static class FailingCall
         var (step, name) = !isAtCaller ? (first.IsLookup ? PathStep.Dns : PathStep.Dependency, first.Target)
             : (first.Result == CallResult.Unresolved ? PathStep.Dns : PathStep.Overlay, first.Caller.Spec.Name);
         var although = control is null ? "" : $", although {control.Caller.Spec.Name} on {control.Host.Name} can";
-        var text = $"{problem.Text}\n  {first.Caller.Spec.Name} on {first.Host.Name} {Describe(first)}{although}.";
-        return (problem with { Text = text }).MoveTo(
-            Place.On(step, name, (isAtCaller ? callers : servers).Select(host => host.Name)),
-            (isAtCaller || first.To is null ? callers : servers).Select(host => host.NodeId ?? ""), AdviceFor(first, isAtCaller)) with
+        return problem with
         {
+            Place = Place.On(step, name, (isAtCaller ? callers : servers).Select(host => host.Name)),
+            Text = $"{problem.Text}\n  {first.Caller.Spec.Name} on {first.Host.Name} {Describe(first)}{although}.",
+            Remedy = AdviceFor(first, isAtCaller).Then(problem.Remedy.Only(CommandKind.Rollback)),
+            Nodes = [.. (isAtCaller || first.To is null ? callers : servers).Select(host => host.NodeId ?? "").Distinct()],
             Peer = isAtCaller ? servers.FirstOrDefault()?.NodeId : first.Host.NodeId,
         };
     }

@@ -12,13 +12,9 @@ collect_evidence() (
     containers=$(timeout 2 $docker ps -q --filter label=com.docker.swarm.task | head -n 100 |
         timeout 2 xargs -r $docker container inspect --format "$format" |
         awk -v services="$services" '$3 != "" && (services == "all" || index(services, $3))' | head -n 24)
-    results=$(for call; do call "$call" 2 & done; [ "${1:-}" != - ] || sleep 3)
-    echo "$results" | grep ',works$'
-    # On a busy host, so many calls at once can time out by themselves. Only a second failure counts.
-    for call in $(echo "$results" | sed -n '/,works$/!s/^call=\(.*\),.*/\1/p'); do call "$call" 4 & done
-    wait
+    try_calls "$@"
     defaults=$(sysctls unshare -n)
-    { namespace 1 host; resolver 1 /etc/resolv.conf; new_warnings; } | scope host &
+    { namespace 1 host; gateway; resolver 1 /etc/resolv.conf; new_warnings; } | scope host &
     for sandbox in /run/docker/netns/[0-9]*-*; do
         [ ! -e "$sandbox" ] || namespace "$sandbox" overlay | scope "net:${sandbox##*-}"
     done &
@@ -36,7 +32,8 @@ section() { sed "s/  *\$//; s/^/$1 - /"; }
 # [COMMAND...]: without those that are secret, or depend on the memory or on Docker.
 sysctls() {
     "$@" grep -rs --exclude-dir=neigh --exclude-dir=vs --exclude-dir=lo --exclude-dir='veth*' --exclude-dir='br-*' --exclude-dir=docker0 \
-        . /proc/sys/net/ipv4 /proc/sys/net/core | grep -vE 'key|secret|_mem:|hash|orphans|buckets|ping_group|unprivileged' |
+        . /proc/sys/net/ipv4 /proc/sys/net/core /proc/sys/net/netfilter |
+        grep -vE 'key|secret|_mem:|hash|orphans|buckets|ping_group|unprivileged|nf_log|conntrack_(count|max|expect_max):' |
         sed 's|^/proc/sys/||; s|:|=|; s|\t| |g'
 }
 
@@ -84,8 +81,12 @@ namespace() {
         $1 ~ /^[A-Z].*:$/ { for (i = 2; i <= NF; i++)
             if (names[i] ~ /Err|Drop|Discard|NoRoute|Overflow|Filter|Fails/ && names[i] !~ /Defer/) print "counter", $i, $1, names[i] }
         $1 ~ /^[a-z].*:$/ && $1 !~ /^veth/ { print "counter", $4 + $5 + $12 + $13, $1, "errors and drops" }'
-    # Connections that are not accepted, or whose last request has no answer yet.
-    [ "$2" != container ] || inside ss -Htani | sed 's/\[::ffff://g; s/\]:/:/g' | awk '
+    [ "$2" != container ] || inside ss -Htani | read_sockets
+}
+
+# Finds listeners, peers, and connections that are not accepted, or whose last request has no answer yet.
+read_sockets() {
+    sed 's/\[::ffff://g; s/\]:/:/g' | awk '
         function value(key) { return match($0, " " key ":[0-9]+") ? substr($0, RSTART + length(key) + 2) + 0 : 0 }
         /^[A-Z]/ { state = $1; port = $4; sub(/.*:/, "", port); peer = $5; isLocal = $4 ~ /^(127\.|\[::1)/
             if (state == "LISTEN" && !isLocal) { served[port]; print "listener -", port }
@@ -97,6 +98,9 @@ namespace() {
             (sent < got || sent == got && delay > 20 && delay < 500)) { waits[peer] }
         END { for (peer in peers) if (!(peers[peer] in served)) print (peer in waits ? "waiting -" : "peer -"), peer }'
 }
+
+# Containers reach the outside from addresses in this one's subnet.
+gateway() { ip -4 -o address show dev docker_gwbridge | awk '{ sub(/\/.*/, "", $4); print "gateway -", $4 }'; }
 
 # resolver PID FILE: asks the name servers in that resolv.conf for a name that does not exist. Any answer but SERVFAIL counts.
 resolver() {
@@ -112,6 +116,14 @@ resolver() {
 process() {
     grep -vE 'localhost|ip6-|^#' "$2/hosts" | grep -vF "$(nsenter -t "$1" -u uname -n)" | tr '\t' ' ' | sed 's/^/hosts: /' | section file
     awk '/^Max (open files|processes|file size)/ { print "limit -", "max", $2 (NF > 5 ? " " $3 : "") "=" $(NF - 2) }' "/proc/$1/limits"
+}
+
+# On a busy host, so many calls at once can time out by themselves. Only a second failure counts.
+try_calls() {
+    results=$(for call; do call "$call" 2 & done; [ "${1:-}" != - ] || sleep 3)
+    echo "$results" | grep ',works$'
+    for call in $(echo "$results" | sed -n '/,works$/!s/^call=\(.*\),.*/\1/p'); do call "$call" 4 & done
+    wait
 }
 
 # call CALL SECONDS

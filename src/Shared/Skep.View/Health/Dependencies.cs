@@ -43,16 +43,16 @@ public static class Dependencies
     internal static List<(NetworkUse Use, int Depth)> ChainOf(
         string serviceId, IReadOnlyList<NetworkUse> uses, Func<string, IEnumerable<string>> settingsOf)
     {
-        IEnumerable<(NetworkUse Use, int Depth)> NamedBy(string caller, int depth) =>
-            Of(caller, uses, settingsOf).Where(use => IsNamedIn(settingsOf(caller), use)).Select(use => (use, depth));
-        var chain = NamedBy(serviceId, 1).ToList();
+        var near = Of(serviceId, uses, settingsOf).ConvertAll(use => (Use: use, Depth: 1));
+        var chain = near.FindAll(one => IsNamedIn(settingsOf(serviceId), one.Use));
         for (var next = 0; next < chain.Count && chain.Count < MaxChain; next++)
         {
+            var (caller, depth) = (chain[next].Use.ServiceId, chain[next].Depth);
             var known = chain.Select(one => one.Use.ServiceId).Append(serviceId).ToList();
-            chain.AddRange(NamedBy(chain[next].Use.ServiceId, chain[next].Depth + 1).ExceptBy(known, one => one.Use.ServiceId));
+            chain.AddRange(Of(caller, uses, settingsOf).ExceptBy(known, use => use.ServiceId)
+                .Where(use => IsNamedIn(settingsOf(caller), use)).Select(use => (use, depth + 1)));
         }
-        return [.. chain.UnionBy(Of(serviceId, uses, settingsOf).Select(use => (Use: use, Depth: 1)), one => one.Use.ServiceId)
-            .Take(MaxChain)];
+        return [.. chain.UnionBy(near, one => one.Use.ServiceId).Take(MaxChain)];
     }
 
     /// <summary>What its clients' logs may call a service besides its names: its image and its program, such as redis.</summary>
@@ -83,10 +83,12 @@ public static class Dependencies
         var evidence = found.Lines.Count > 0 ? "has logged new errors since then" : "is named in the new errors";
         var tasks = errors.Where(one => one.Of.Service == service && (one.Lines.Count > 0 || found.Lines.Count == 0))
             .Select(one => one.Of.Task).ToList();
-        var place = Place.On(PathStep.Dependency, service.Name, tasks.Select(one => one.Node));
-        Remedy remedy = $"check {service.Name}, and the settings with which it is called: {Run.Logs(service)}";
-        return problem.MoveTo(place, tasks.Select(one => one.NodeId), remedy) with
+        return problem with
         {
+            Place = Place.On(PathStep.Dependency, service.Name, tasks.Select(one => one.Node)),
+            Nodes = [.. tasks.Select(one => one.NodeId).Distinct()],
+            Remedy = Remedy.Of($"check {service.Name}, and the settings with which it is called: {Run.Logs(service)}")
+                .Then(problem.Remedy.Only(CommandKind.Rollback)),
             Text = $"{problem.Text}\n  {service.Name}, which it may depend on, {evidence}.",
             LastWords = [.. problem.LastWords ?? [], .. found.Lines.Select(line => $"{task.Name}: {line}")],
         };

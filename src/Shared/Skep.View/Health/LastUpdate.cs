@@ -11,8 +11,9 @@ internal static class LastUpdate
             ? problem with { Text = problem.Text + Describe(about) }
             : problem;
 
+    /// <param name="delay">From the update to the failure; null if that followed at once.</param>
     /// <returns>A line of detail for a problem; empty if no known setting has changed.</returns>
-    public static string Describe(ServiceCase about)
+    public static string Describe(ServiceCase about, TimeSpan? delay = null)
     {
         var changes = about.Needs().LastChanges()
             .Select(change => change with { Before = [.. change.Before.Where(IsUsers)], Now = [.. change.Now.Where(IsUsers)] })
@@ -20,7 +21,8 @@ internal static class LastUpdate
         if (changes.Count == 0)
             return "";
         var isByHand = about.Service.UpdatedAt > about.Releases().FirstOrDefault()?.EndedAt + ProxyConditions.Grace;
-        return $"\n  It began after {about.Service.Name} was updated{(isByHand ? " outside of a deployment" : "")}. "
+        var when = delay is { } known ? $"{ServiceProblems.Ago(known)} after" : "after";
+        return $"\n  It began {when} {about.Service.Name} was updated{(isByHand ? " outside of a deployment" : "")}. "
             + string.Join(' ', changes.Take(MaxSettings).Select(change => $"{change.Name}: {Describe(change)}."));
     }
 

@@ -31,10 +31,8 @@ public sealed record Problem(
         init;
     }
 
-    /// <summary>Follows new evidence, unless the requests have failed ever since an update, which is then the better lead.</summary>
-    public Problem MoveTo(Place place, IEnumerable<string> nodes, Remedy remedy) =>
-        Cause == Cause.RequestsFail && !Remedy.Only(CommandKind.Rollback).IsEmpty ? this
-        : this with { Place = place, Nodes = [.. nodes.Distinct()], Remedy = remedy.Then(Remedy.Only(CommandKind.Rollback)) };
+    /// <summary>Whether the failing requests or an update single out its place. Then no fault further away explains it.</summary>
+    public bool IsSingledOut { get; init; }
 
     /// <summary>The services whose logs may show that the place is there. They are looked up when they are read.</summary>
     public IEnumerable<Dependency> Dependencies { get; init; } = [];

@@ -17,7 +17,8 @@ public sealed record ProblemJson(
     IReadOnlyList<RemedyStepJson>? Steps,
     IReadOnlyList<string>? Nodes,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Peer,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] PlaceJson? Place);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] PlaceJson? Place,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsSingledOut);
 
 public sealed record PlaceJson(string Step, string Name, IReadOnlyList<string> Path);
 
@@ -54,6 +55,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
             IsAboutData = json.IsAboutData,
             Nodes = json.Nodes ?? [],
             Peer = json.Peer,
+            IsSingledOut = json.IsSingledOut,
             Place = json.Place is { } place ? new(HealthNames.Parse(place.Step, PathStep.Task), place.Name) : null,
         };
     }
@@ -64,7 +66,8 @@ public sealed class ProblemConverter : JsonConverter<Problem>
             value.Severity.Name(), value.Subject.Kind.Name(), value.Subject.Id, value.Subject.Name, value.Text, value.Remedy.Text,
             value.LogOf, value.Since, value.Earlier, value.LastWords, value.Applications, value.Conditions, value.IsAboutData,
             value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes, value.Peer,
-            value.Place is { } place ? new(place.Step.Name(), place.Name, [.. place.Path.Select(step => step.Name())]) : null);
+            value.Place is { } place ? new(place.Step.Name(), place.Name, [.. place.Path.Select(step => step.Name())]) : null,
+            value.IsSingledOut);
         JsonSerializer.Serialize(writer, json, ViewJson.Default.ProblemJson);
     }
 

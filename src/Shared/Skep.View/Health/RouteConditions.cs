@@ -288,6 +288,7 @@ internal sealed class RouteConditions(
         if (isOwnAnswer)
             return problem with { Place = new(PathStep.Proxy, $"the route of {service.Name}") };
         var updated = isApart ? null : advice.JustUpdated();
+        problem = problem with { IsSingledOut = isApart || updated is not null };
         if (updated is not null && updated != service)
             return problem with { Place = new(PathStep.Dependency, updated.Name) };
         var name = isApart && contrast.Tasks is [var only] ? only.Name : service.Name;
@@ -295,7 +296,7 @@ internal sealed class RouteConditions(
         {
             Place = Place.On(PathStep.Task, name, contrast.Tasks.Select(task => task.Node)),
             Nodes = [.. contrast.Tasks.Select(task => task.NodeId).Distinct().Take(MaxNodes)],
-            Dependencies = isApart || updated is not null ? [] : facts.CaseOf(service).Dependencies,
+            Dependencies = problem.IsSingledOut ? [] : facts.CaseOf(service).Dependencies,
         };
     }
 }

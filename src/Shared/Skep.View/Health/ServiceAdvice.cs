@@ -93,7 +93,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
     /// <returns>A line of detail with the update that preceded the failure; empty if none did.</returns>
     public string Update(bool mayDepend = false) =>
         facts.CaseOf(LastUpdated(mayDepend)) is var updated && RollbackAdvice.ForRequests(updated, since) is not null
-            ? LastUpdate.Describe(updated)
+            ? LastUpdate.Describe(updated, since - updated.Service.UpdatedAt is var delay && delay >= s_atOnce ? delay : null)
             : "";
 
     /// <returns>This service or another of its application; null unless one was updated just before the failure.</returns>

@@ -16,6 +16,15 @@ public sealed class LogExcerptTests
         LogExcerpt.Of(s_crash with { Cause = Cause.RequestsFail }, [new(s_start, "ERROR: old"), new(s_start.AddHours(5), "new")]));
 
     [Theory]
+    [InlineData(new[] { -20 }, false)]
+    [InlineData(new[] { -20, 5 }, true)]
+    [InlineData(new[] { -5 }, true)]
+    [InlineData(new[] { -60, 5 }, false)]
+    public void An_error_is_new_if_it_began_with_the_problem_and_has_not_ended_before(int[] seconds, bool isNew) => Assert.Equal(
+        isNew ? ["ERROR: no"] : [],
+        LogExcerpt.NewErrors(seconds.Select(at => new TimedLine(s_start.AddSeconds(at), "ERROR: no")), s_start));
+
+    [Theory]
     [InlineData("a|b|c|disk full|GET /1|GET /2|GET /3|GET /4", 1, "b|c|disk full|GET /4")]
     [InlineData("starting|PANIC: no checkpoint|a|b|c|d|e", 1, "PANIC: no checkpoint|b|c|d|e")]
     [InlineData("psycopg.errors.DiskFull: no|  in error(x)|  self.error(|a|b|c|d", 1, "psycopg.errors.DiskFull: no|a|b|c|d")]

@@ -95,12 +95,20 @@ public sealed class PlaceTests
     }
 
     [Fact]
-    public void An_update_since_which_requests_have_never_worked_stays_the_place()
+    public void An_update_with_which_requests_began_to_fail_stays_the_place()
     {
-        var problem = Failing().Overview.Problems.Single() with { Remedy = Run.RollBack("shop_web") };
+        Assert.False(Failing().Overview.Problems.Single().IsSingledOut);
+        var problem = Failing().Change("shop_web", web => web with { UpdatedAt = s_since }).Overview.Problems.Single();
         var found = Dependencies.Locate(problem, [.. problem.Dependencies.Select(one => (one, (IReadOnlyList<string>)["ERROR: no"]))]);
-        Assert.Equal((problem.Place, problem.Remedy), (found.Place, found.Remedy));
-        Assert.Contains("shop_db, which it may depend on", found.Text, StringComparison.Ordinal);
+        Assert.Equal((PathStep.Task, problem.Remedy, true), (found.Place?.Step, found.Remedy, found.IsSingledOut));
+    }
+
+    [Fact]
+    public void An_earlier_update_is_named_with_the_time_that_has_passed()
+    {
+        var cluster = Failing().Change("shop_web", web => web with { UpdatedAt = s_since.AddMinutes(-3) });
+        cluster.LastChanges = [new("Environment", ["A"], ["A (changed)"])];
+        Assert.Contains("It began 3 min after shop_web was updated", cluster.Overview.Problems.Single().Text, StringComparison.Ordinal);
     }
 
     [Fact]

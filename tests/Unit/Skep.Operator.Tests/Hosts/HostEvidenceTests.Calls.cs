@@ -17,6 +17,7 @@ public sealed partial class HostEvidenceTests
     [InlineData("unresolved", "unresolved", "call=w1,shop_web,0,unresolved", "shop_web on h1, h3 (DNS)", "cannot resolve shop_db.")]
     [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432", "shop_db on h2 (dependency)",
         "waits for an answer from shop_db.")]
+    [InlineData("works", "works", "item=w1 waiting - 10.0.1.99:80", "shop_web on h1, h2, h3 (task)", "requests failed")]
     [InlineData("works", "works", "item=w1 waiting - 203.0.113.5:443", "203.0.113.5:443 (dependency)", "waits for an answer")]
     [InlineData("works", "works", "item=w1 waiting - 10.0.1.2:5432\nitem=d2 waiting - 203.0.113.5:443",
         "203.0.113.5:443 (dependency)", "shop_db on h2 waits")]

@@ -29,6 +29,8 @@ public sealed partial class HostEvidenceTests
     [InlineData($"{Input} -s 192.0.2.1/32 -m comment --comment \"ban; 1\" -j DROP",
         "\"iptables -t filter -D INPUT -s 192.0.2.1/32 -m comment --comment 'ban; 1' -j DROP\"")]
     [InlineData("item=host nftables - inet hard in: udp dport { 53, 4789 } drop # handle 7", "nft delete rule inet hard in handle 7")]
+    [InlineData("item=host gateway - 172.18.0.1\nitem=host iptables 9 iptables -t nat -A POSTROUTING -s 172.16.0.0/12 -j SNAT",
+        "iptables -t nat -D POSTROUTING -s 172.16.0.0/12 -j SNAT")]
     [InlineData("item=host route - blackhole 192.0.2.1", "ip route del blackhole 192.0.2.1")]
     [InlineData("item=host route - 192.0.2.0/25 dev tun0", "ip route del 192.0.2.0/25 dev tun0")]
     [InlineData("item=host rule - from all ipproto udp prohibit", "ip rule del from all ipproto udp prohibit")]
