@@ -31,7 +31,7 @@ internal enum Part
     Upgrade2, // from release 0.2.0
     Upgrade3, // from release 0.3.0
     Upgrade4, // from release 0.4.0
-    Upkeep, // log rotation, image removal and skep uninstall
+    Upkeep, // log rotation, image removal, alerts and skep uninstall
     Volumes, // backups, restores and moves
     Wireguard, // the mesh and the firewall
     Wordpress, // WordPress and a Galera cluster under load

@@ -55,4 +55,9 @@ public sealed class LifecycleTests
     [Long(Part.Upkeep)]
     public Task Logs_and_images_are_bounded_and_uninstalling_keeps_the_data() =>
         LabScript.RunAsync("upkeep", minutes: 30);
+
+    [Fact]
+    [Long(Part.Upkeep)]
+    public Task Receivers_get_the_beginning_and_the_end_of_each_problem() =>
+        LabScript.RunAsync("alerts", minutes: 30);
 }

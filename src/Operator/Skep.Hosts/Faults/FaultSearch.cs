@@ -64,7 +64,7 @@ public sealed class FaultSearch(
         var first = await inspection.CollectAsync(hosts, _ => [wanted], cancellation);
         hosts = With(hosts, first);
         var calls = new Calls(hosts, services, Healthy);
-        var second = inspection.CollectAsync(hosts,
+        var second = inspection.CollectAsync(hosts.Where(host => first.ContainsKey(host.Host.Target)),
             host => [wanted, "-", .. calls.ToTry(host).Where(call => ids.Contains(call.Caller.ID)).Select(call => call.Argument)],
             cancellation);
         // The counters should show these packets too.

@@ -12,6 +12,9 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
     /// <summary>Longer than ssh waits for a connection, so that it can say why.</summary>
     private static readonly TimeSpan s_hostTimeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>A call that fails twice takes up to 12 s.</summary>
+    private static readonly TimeSpan s_evidenceTimeout = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan s_managerTimeout = TimeSpan.FromSeconds(6);
 
     public async Task<IReadOnlyList<HostReport>> ReportsAsync(
@@ -43,7 +46,7 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
         await HostLoop.AskAsync(clock, hosts.Where(host => host.State is not null).Take(MaxHosts), host => host.Host.Target,
             async (host, stop) => outputs[host.Host.Target] =
                 new(await ssh.RunAsync(host.Host.Target, HostScript.CollectEvidence, arguments(host), cancellation: stop)),
-            (_, _) => { }, cancellation, 2 * s_hostTimeout);
+            (_, _) => { }, cancellation, s_evidenceTimeout);
         return outputs;
     }
 
