@@ -12,6 +12,7 @@ internal enum Part
     Donors, // join tokens with limits, and untrusted nodes
     Failover, // commands whose manager is killed or cut off
     Folders, // mounted folders and files, and real programs that use them
+    Guests, // virtual machines whose power, links and disks fail
     Health1, // the health status under single faults, and pairs of them
     Health2, // the same, with other faults
     Health3, // the same, with other faults
@@ -22,6 +23,7 @@ internal enum Part
     Kernel3, // the kernel's WireGuard and encrypted overlays, in a virtual machine
     Kernel4, // encrypting a running cluster, in a virtual machine
     Limited, // what deployers and operators reach through names and shared resources
+    Loops, // DRBD on loop files when memory is short
     Migration, // from stock managers and back
     Operations, // an operator's day, and a cluster's whole life
     Proxy, // the reverse proxy with real programs and under load

@@ -54,7 +54,7 @@ public static class LabScript
 
     private static async Task ClearAsync(Dictionary<string, string> lab)
     {
-        foreach (var tool in (string[])["machines", "netlab"])
+        foreach (var tool in (string[])["guests", "machines", "netlab"])
             await Command.Run(PathOf(tool), ["down"], TimeSpan.FromMinutes(2), environment: lab);
     }
 

@@ -1,0 +1,22 @@
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>Virtual machines with Debian's kernels, for what needs a kernel of its own on each host.</summary>
+/// <remarks>One class, because emulated machines need both cores.</remarks>
+public sealed class GuestTests
+{
+    [Theory]
+    [InlineData("12")]
+    [InlineData("13")]
+    [Long(Part.Guests)]
+    public Task Their_power_links_and_disks_can_fail(string debian) => LabScript.RunAsync("guest-faults", minutes: 30, debian);
+
+    [Theory]
+    [InlineData("12")]
+    [InlineData("13")]
+    [Long(Part.Loops)]
+    public Task DRBD_on_loop_files_does_not_deadlock_when_memory_is_short(string debian) =>
+        LabScript.RunAsync("loop-stress", minutes: 40, debian, "6");
+}
