@@ -31,6 +31,7 @@ public sealed class PurityTests
     [InlineData("Skep.Compose")]
     [InlineData("Skep.Planning")]
     [InlineData("Skep.Cron")]
+    [InlineData("Skep.Replication")]
     [InlineData("Skep.Routes")]
     [InlineData("Skep.View")]
     public void A_pure_project_does_no_io(string project) => Assert.Empty(IoOf(project));

@@ -14,6 +14,7 @@ public sealed class ReferencesTests
         ["Skep.Wire"] = [],
         ["Skep.State"] = ["Skep.Docker", "Skep.Wire", "Skep.Work"],
         ["Skep.Raft"] = [],
+        ["Skep.Replication"] = [],
         ["Skep.Rpc"] = ["Skep.Work"],
         ["Skep.Log"] = ["Skep.Raft", "Skep.Work"],
         ["Skep.History"] = ["Skep.Docker", "Skep.Routes", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Work"],
