@@ -12,7 +12,7 @@ internal enum Part
     Donors, // join tokens with limits, and untrusted nodes
     Failover, // commands whose manager is killed or cut off
     Folders, // mounted folders and files, and real programs that use them
-    Guests, // virtual machines whose power, links and disks fail
+    Guests, // virtual machines whose power, links and disks fail, and what DRBD does then
     Health1, // the health status under single faults, and pairs of them
     Health2, // the same, with other faults
     Health3, // the same, with other faults

@@ -16,6 +16,12 @@ public sealed class GuestTests
     [Theory]
     [InlineData("12")]
     [InlineData("13")]
+    [Long(Part.Guests)]
+    public Task DRBD_behaves_as_its_model_says(string debian) => LabScript.RunAsync("drbd-model", minutes: 40, debian);
+
+    [Theory]
+    [InlineData("12")]
+    [InlineData("13")]
     [Long(Part.Loops)]
     public Task DRBD_on_loop_files_does_not_deadlock_when_memory_is_short(string debian) =>
         LabScript.RunAsync("loop-stress", minutes: 40, debian, "6");

@@ -34,7 +34,7 @@ public readonly record struct LocalCopy(string Node, Pairing Known, long Formed,
 
     public bool MayRequestStandby => IsOwner && Known.State == PairState.Single && IsOnItsOwn;
 
-    /// <summary>An empty peer cannot tell DRBD that this copy is stale.</summary>
+    /// <summary>DRBD calls a stale copy UpToDate as soon as it meets an empty one.</summary>
     public bool MayConnectToNewStandby => IsOwner && Formed != Known.Formed && IsOnItsOwn;
 
     /// <summary>A copy of a former pair is set aside, and not deleted.</summary>

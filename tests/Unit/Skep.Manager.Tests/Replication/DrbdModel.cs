@@ -3,6 +3,7 @@ using Skep.Replication;
 namespace Skep.UnitTests.Replication;
 
 /// <summary>What DRBD 8.4 does with protocol C and the fencing policy resource-and-stonith, and how its hosts fail.</summary>
+/// <remarks>lab/drbd-model compares it with the kernel.</remarks>
 internal static class DrbdModel
 {
     /// <returns>Null if the write freezes or fails.</returns>
@@ -23,18 +24,9 @@ internal static class DrbdModel
         return world with { HasSpare = false, HasLostWrite = isStale };
     }
 
-    /// <summary>Any partition has this effect, also one in a single direction. A peer without a disk needs no fencing.</summary>
-    public static ReplicaWorld Disconnect(ReplicaWorld world, string node)
-    {
-        if (world.PeerOf(node) is not { } peer)
-            return world;
-        foreach (var (one, other) in ((string, string)[])[(node, peer), (peer, node)])
-        {
-            if (world[one] is { IsPrimary: true, IsUpToDate: true } && world[other].Disk == DiskState.Diskless)
-                world = world.With(one, world[one] with { IsAlone = true, HasChanged = true });
-        }
-        return world with { Link = null };
-    }
+    /// <summary>Any partition has this effect, also one in a single direction.</summary>
+    public static ReplicaWorld Disconnect(ReplicaWorld world, string node) =>
+        world.PeerOf(node) is null ? world : world with { Link = null };
 
     /// <summary>A standby that shuts down outdates itself, and the primary continues without a grant.</summary>
     public static ReplicaWorld? ShutDown(ReplicaWorld world, string node) =>
