@@ -10,9 +10,10 @@ internal enum Part
     Devices, // devices, GPUs, privileged services, and the runtime wrapper
     Disaster, // skep cluster recover
     Donors, // join tokens with limits, and untrusted nodes
+    Drbd, // what DRBD does under faults, compared with its model
     Failover, // commands whose manager is killed or cut off
     Folders, // mounted folders and files, and real programs that use them
-    Guests, // virtual machines whose power, links and disks fail, and what DRBD does then
+    Guests, // virtual machines whose power, links and disks fail
     Health1, // the health status under single faults, and pairs of them
     Health2, // the same, with other faults
     Health3, // the same, with other faults

@@ -16,7 +16,7 @@ public sealed class GuestTests
     [Theory]
     [InlineData("12")]
     [InlineData("13")]
-    [Long(Part.Guests)]
+    [Long(Part.Drbd)]
     public Task DRBD_behaves_as_its_model_says(string debian) => LabScript.RunAsync("drbd-model", minutes: 40, debian);
 
     [Theory]
