@@ -57,7 +57,7 @@ public sealed class HostChangesTests
             (await Command.Run("cp", ["-r", source, $"{root}/opt/engines"], TimeSpan.FromSeconds(60))).OrFail();
             await File.WriteAllTextAsync($"{root}/etc/apt/sources.list.d/engines.list", "deb [trusted=yes] file:/opt/engines ./\n");
         }
-        (await machines.Skep("upgrade engines --to 26.1", seconds: 400)).OrFail();
+        (await machines.Skep("upgrade engines --to 26.1")).OrFail();
         Assert.Equal(["26.1.5+dfsg1"], (await machines.Docker("node ls --format {{.EngineVersion}}")).Lines.Distinct());
         Assert.Equal(["Active"], (await machines.Docker("node ls --format {{.Availability}}")).Lines.Distinct());
     }
@@ -74,7 +74,7 @@ public sealed class HostChangesTests
             {Hosts.Repository}/lab/machines start "$machine"
             echo "$machine" >>resized
             """);
-        (await machines.Skep($"upgrade managers --packages {packages} --between 'sh ./resize'", seconds: 400)).OrFail();
+        (await machines.Skep($"upgrade managers --packages {packages} --between 'sh ./resize'")).OrFail();
         Assert.Equal(["m1", "m2", "m3"], (await File.ReadAllLinesAsync($"{machines.Home}/resized")).Order(StringComparer.Ordinal));
         Assert.Equal(3, (await machines.Docker("node ls --format {{.ManagerStatus}}")).Lines.Count(status => status is "Leader" or "Reachable"));
         Assert.Contains("9.9.9", (await machines.Lab("exec", "m1", "skepd", "--version")).Out, StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed class RemoteBuildTests
         await File.WriteAllTextAsync($"{app}/compose.yaml", BuildKitTests.Project);
         await File.WriteAllTextAsync($"{app}/word", "world");
 
-        (await machines.Skep($"up --accept-new-hosts root@{machines.Address("m1")}", seconds: 600)).OrFail();
+        (await machines.Skep($"up --accept-new-hosts root@{machines.Address("m1")}")).OrFail();
         (await machines.Lab("image", "m1")).OrFail();
         (await machines.Skep("access grant tls")).OrFail();
         await machines.Docker("context import tls tls.dockercontext");

@@ -8,6 +8,9 @@ namespace Skep.EndToEnd.Lab;
 /// </summary>
 public sealed class Machines : IAsyncDisposable
 {
+    /// <summary>It only ends a command that hangs. Beside other labs on a slow machine, an upgrade takes over three minutes.</summary>
+    private const double CommandSeconds = 600;
+
     private readonly LabNumber _lab;
 
     private Machines(LabNumber lab)
@@ -57,9 +60,10 @@ public sealed class Machines : IAsyncDisposable
         Command.Run($"{Hosts.Repository}/lab/machines", arguments, TimeSpan.FromMinutes(10), environment: new Dictionary<string, string> { ["LAB"] = $"{Number}" });
 
     /// <summary>Runs a command in the operator's home.</summary>
-    public Task<CommandResult> Operator(string program, string line, double seconds = 180) => Command.Run("env", AsOperator(program, line), TimeSpan.FromSeconds(seconds));
+    public Task<CommandResult> Operator(string program, string line, double seconds = CommandSeconds) =>
+        Command.Run("env", AsOperator(program, line), TimeSpan.FromSeconds(seconds));
 
-    public Task<CommandResult> Skep(string line, double seconds = 180) => Operator(SkepTool.Program, line, seconds);
+    public Task<CommandResult> Skep(string line, double seconds = CommandSeconds) => Operator(SkepTool.Program, line, seconds);
 
     /// <summary>Runs a skep command that does not end by itself. See <see cref="Command.Follow"/>.</summary>
     public Task FollowSkep(string line, Func<string, Task<bool>> until) => Command.Follow("env", AsOperator(SkepTool.Program, line), TimeSpan.FromSeconds(60), until);
