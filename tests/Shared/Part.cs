@@ -28,6 +28,8 @@ internal enum Part
     Migration, // from stock managers and back
     Operations, // an operator's day, and a cluster's whole life
     Proxy, // the reverse proxy with real programs and under load
+    Replicas1, // a replicated volume under faults, in virtual machines
+    Replicas2, // commands on a replicated volume, in virtual machines
     Rotation, // new keys for the API and the mesh, on whole machines
     Scale, // large simulated clusters, and managers under faults
     Tutorial, // the tutorial, the first deployment and the macOS archives

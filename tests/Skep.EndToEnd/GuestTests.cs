@@ -25,4 +25,14 @@ public sealed class GuestTests
     [Long(Part.Loops)]
     public Task DRBD_on_loop_files_does_not_deadlock_when_memory_is_short(string debian) =>
         LabScript.RunAsync("loop-stress", minutes: 40, debian, "6");
+
+    [Fact]
+    [Long(Part.Replicas1)]
+    public Task A_replicated_volume_loses_no_acknowledged_write() =>
+        LabScript.RunAsync("replicated", minutes: 90, "power", "partitions", "stale", "disks", "blackout");
+
+    [Fact]
+    [Long(Part.Replicas2)]
+    public Task A_replicated_volume_is_moved_backed_up_and_converted_back() =>
+        LabScript.RunAsync("replicated", minutes: 90, "managers", "moves", "data");
 }

@@ -58,6 +58,7 @@ public static class Translation
             External = [.. ExternalOf(project)],
             HasAddresses = project.Services.Values.Any(service => RouteTranslation.NeedsEdges(project, service)),
             Services = [.. services.DistinctBy(service => service.Name)],
+            Replicated = ReplicatedDeclaration.Of(project, findings),
             Findings = findings.All,
             WantsSystemImage = wantsSystemImage,
         });

@@ -54,6 +54,9 @@ public sealed record ClusterFacts
     /// <summary>All records with a <see cref="VolumeRecord.Source"/>, by their names.</summary>
     public IReadOnlyDictionary<string, VolumeRecord> StorageRecords { get; init; } = new Dictionary<string, VolumeRecord>();
 
+    /// <summary>Those of the project's replicated volumes, by volume.</summary>
+    public IReadOnlyDictionary<string, ReplicationStatus> Replications { get; init; } = new Dictionary<string, ReplicationStatus>();
+
     /// <summary>What the nodes answered, by volume. See <see cref="DeployPlan.VolumesToSearch"/>.</summary>
     public IReadOnlyDictionary<string, VolumeSearch> VolumeSearches { get; init; } = new Dictionary<string, VolumeSearch>();
 

@@ -37,6 +37,8 @@ public sealed record DeployPlan
 
     public IReadOnlyList<VolumeStep> Volumes { get; init; } = [];
 
+    public IReadOnlyList<ReplicaStep> Replicas { get; init; } = [];
+
     public IReadOnlyList<StorageChange> StorageChanges { get; init; } = [];
 
     /// <summary>What is recorded of them, once the deployment has succeeded.</summary>
@@ -101,8 +103,9 @@ public sealed record DeployPlan
         where container is not null
         select $"{step.Name}:{ContainerHash.Of(container.Image, container.Command, container.Args, container.Env)}");
 
-    /// <summary>Whether it changes services or networks.</summary>
-    public bool HasChanges => StartsEdges || IsolatedNetwork is not null || Networks.Count + Removed.Count > 0 || Services.Any(step => step.IsChange);
+    /// <summary>Whether it changes services, networks or replication.</summary>
+    public bool HasChanges => StartsEdges || IsolatedNetwork is not null || Networks.Count + Removed.Count + Replicas.Count > 0
+        || Services.Any(step => step.IsChange);
 
     /// <summary>Whether there is nothing to change and nothing to wait for.</summary>
     public bool IsEmpty => !HasChanges && !Services.Any(step => step.IsUnfinished);
@@ -120,6 +123,7 @@ public sealed record DeployPlan
     private IEnumerable<string> Summary() =>
     [
         .. Services.Where(step => step.IsChange).Select(step => $"{step.Action} {step.Name} {string.Join(' ', step.Changes)}"),
+        .. Replicas.Select(step => $"{step.Volume} {step}"),
         .. FileMoves.Select(move => $"copy {move}"),
         .. Removed.Select(service => $"remove {service.Spec.Name}"),
         .. Volumes.Select(volume => $"{volume.State} {volume.Name} {volume.Hostname}"),

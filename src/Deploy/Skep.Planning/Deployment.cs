@@ -25,6 +25,9 @@ public sealed record Deployment
 
     public required IReadOnlyList<Finding> Findings { get; init; }
 
+    /// <summary>The sizes of the volumes with x-replicated; null for a release, which does not record them.</summary>
+    public IReadOnlyDictionary<string, long>? Replicated { get; init; }
+
     /// <summary>The names of services in inactive profiles. They are neither updated nor removed.</summary>
     public IReadOnlyList<string> Inactive { get; init; } = [];
 

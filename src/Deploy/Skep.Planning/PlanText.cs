@@ -36,6 +36,8 @@ public static partial class PlanText
         }
         foreach (var volume in plan.Volumes.Where(volume => volume.State != VolumeState.Existing && !plan.IsEmpty))
             yield return $"volume  {volume.Name}  {TextOf(volume)}";
+        foreach (var step in plan.Replicas)
+            yield return $"volume  {step.Volume}  {step}";
         if (plan.IsEmpty)
             yield return WhyNotRunning(plan) is null ? UpToDate(plan) : $"{plan.Project} has no changes";
     }

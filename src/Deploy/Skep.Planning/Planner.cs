@@ -36,7 +36,10 @@ public static class Planner
         var files = new Databases.FileMoves(deployment, cluster, options);
         findings.AddRange(files.Refusals);
         var placement = VolumePlacement.Of(files.Placed(deployment), cluster, options);
-        var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
+        var replicas = new ReplicaPlan(deployment, cluster);
+        replicas.Add(placement);
+        var steps = services.ConvertAll(service =>
+            ServiceSteps.Of(service, placement.NodeOf(service), cluster, options, pins: !replicas.Places(service)));
         steps = DependentRestarts.Add(steps);
         if (!deployment.IsAddon)
             steps = steps.ConvertAll(step => StartPeriods.Extend(step, options));
@@ -70,6 +73,7 @@ public static class Planner
                 .. volumes.Concat(DetachedVolumes.Of(deployment, steps, removed, cluster, files.Leaving(options), findings))
                     .Select(volume => volume with { WasEmpty = options.EmptyVolumes.Contains(volume.Name) }),
             ],
+            Replicas = replicas.Steps,
             FileMoves = files.All,
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
@@ -88,7 +92,7 @@ public static class Planner
         // Data finds no node either while a device is missing, and the advice to move or abandon it would mislead.
         if (!steps.Exists(step => GrantChecks.Refuses(step, cluster)))
             findings.AddRange(placement.Findings);
-        return plan with { Findings = [.. findings, .. PlanChecks.Of(plan, cluster, options)] };
+        return plan with { Findings = [.. replicas.Findings, .. findings, .. PlanChecks.Of(plan, cluster, options)] };
     }
 
     /// <summary>Plans the way back from a failed deployment: the services that it wrote get their former specs.</summary>

@@ -10,7 +10,7 @@ internal static class ServiceSteps
     private static readonly string[] s_commandLabels = ["skep.scale", "skep.rebalance", "skep.volume."];
 
     /// <param name="node">The node with its data.</param>
-    public static ServiceStep Of(WantedService wanted, NodeTraits? node, ClusterFacts cluster, PlanOptions options)
+    public static ServiceStep Of(WantedService wanted, NodeTraits? node, ClusterFacts cluster, PlanOptions options, bool pins = true)
     {
         var (spec, present) = (Volumes.OutdatedConstraints.Drop(wanted, cluster, options), cluster.FindService(wanted.Name));
         var isDue = MarkIfDue(spec, present, cluster, options);
@@ -20,7 +20,7 @@ internal static class ServiceSteps
         // A hostname would also match a reinstalled host. Release 0.2.0 added no pin to one, and that alone is no change.
         var isPinnedByFile = NodeConstraint.NodeIn(spec.Constraints()) is { } named
             && (named == node?.Id || !Compare(wanted, ServiceSpecs.Copy(spec), present, cluster).IsChange);
-        if (node is { } home && !isPinnedByFile)
+        if (node is { } home && pins && !isPinnedByFile)
             ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(NodeConstraint.Pin(home.Id));
         var step = KeepCompleted(Compare(wanted, spec, present, cluster), spec, cluster, options) with { Node = node, Kept = kept };
         var isServer = options.Restores is { } target

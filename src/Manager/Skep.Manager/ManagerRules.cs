@@ -4,6 +4,7 @@ using Skep.Leader.Enforcement;
 using Skep.Leader.Namespaces;
 using Skep.Leader.Nodes;
 using Skep.Leader.Orchestration;
+using Skep.Leader.Replicas;
 using Skep.Leader.Scheduling;
 using Skep.Leader.Volumes;
 
@@ -26,6 +27,7 @@ public static class ManagerRules
         new NodeMoveRule(),
         new GossipKeysRule(),
         new RootRotationRule(),
+        new ReplicaRule(restarts),
         .. ServiceRules.With(restarts),
         new ConstraintEnforcementRule(),
         new AllocationRule(),

@@ -51,6 +51,9 @@ public static class CallRoles
         // The service itself refuses callers that are neither a manager nor a standby.
         if (method.StartsWith(ManagersPackage, StringComparison.Ordinal))
             return CallRole.Node;
+        // The leader answers only a volume's own hosts.
+        if (method.StartsWith("/skep.replicas.v1.Replicas/", StringComparison.Ordinal))
+            return CallRole.Node;
         if (!method.StartsWith(Package, StringComparison.Ordinal) || method.IndexOf('/', Package.Length) is var end && end < 0)
             return CallRole.Manager;
         return ServicesBySpan.TryGetValue(method.AsSpan(Package.Length..end), out var role) ? role : CallRole.Manager;

@@ -36,6 +36,8 @@ public sealed record NamespaceChange(Wire.ClusterNamespace? Old, Wire.ClusterNam
 
 public sealed record TokenChange(Wire.NodeToken? Old, Wire.NodeToken? New) : ObjectChange<Wire.NodeToken>(Old, New);
 
+public sealed record ReplicaChange(Wire.ReplicatedVolume? Old, Wire.ReplicatedVolume? New) : ObjectChange<Wire.ReplicatedVolume>(Old, New);
+
 public sealed record TaskChange(TaskRecord? Old, TaskRecord? New) : ObjectChange<TaskRecord>(Old, New)
 {
     /// <summary>Where the task is in its table, and so probably in a copy of the table. It saves the copy a lookup.</summary>

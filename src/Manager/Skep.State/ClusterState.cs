@@ -18,7 +18,7 @@ public sealed class ClusterState
 
     // A snapshot stores the tables in this order.
     public ClusterState() =>
-        _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords, Namespaces, Tokens];
+        _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords, Namespaces, Tokens, Replicas];
 
     /// <summary>The number of the last batch; 0 if there was none. The API shows it as Version.Index of the objects that the batch changed.</summary>
     public ulong Version { get; private set; }
@@ -69,6 +69,8 @@ public sealed class ClusterState
     /// <summary>The join tokens with limits, by name.</summary>
     public ObjectTable<Wire.NodeToken> Tokens { get; } = new(token => token.Id, (old, now) => new TokenChange(old, now),
         m => m.PutToken, m => m.RemoveToken?.Id, r => r.Token, token => new() { Token = token });
+
+    public ReplicaTable Replicas { get; } = new();
 
     public TaskTable Tasks { get; private init; } = new();
 

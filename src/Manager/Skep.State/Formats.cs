@@ -21,6 +21,7 @@ public static class Formats
         MutationKind.PutErrandRecord or MutationKind.RemoveErrandRecord => 3,
         MutationKind.PutNamespace or MutationKind.RemoveNamespace => 4,
         MutationKind.PutToken or MutationKind.RemoveToken => 5,
+        MutationKind.PutReplicatedVolume or MutationKind.RemoveReplicatedVolume => 6,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "no format"),
     };
 
@@ -32,6 +33,7 @@ public static class Formats
         RecordKind.ErrandRecord => 2,
         RecordKind.Namespace => 3,
         RecordKind.Token => 4,
+        RecordKind.ReplicatedVolume => 5,
         _ => throw new ArgumentOutOfRangeException(nameof(record), record, "no format"),
     };
 

@@ -45,6 +45,12 @@ public static class ManagerContent
             yield return "Docker's built-in managers would send secrets and network keys to nodes that are untrusted or await "
                 + $"approval. Remove those nodes first: skep node token revoke --nodes {string.Join(' ', tokens)}.";
         }
+        if (state.Replicas.Values.Select(volume => volume.Name).Where(name => state.Replicas.ByName(name) is not null)
+            .Order(StringComparer.Ordinal).ToList() is [_, ..] replicated)
+        {
+            yield return $"Docker's built-in managers do not support replicated volumes ({string.Join(", ", replicated)}). "
+                + $"Remove {Docker.ReplicaLabels.ComposeKey} from their Compose files, and deploy again.";
+        }
         if (state.Namespaces.Count > 0)
         {
             var names = string.Join(", ", state.Namespaces.Keys.Order(StringComparer.Ordinal));

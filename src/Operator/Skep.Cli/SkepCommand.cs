@@ -65,6 +65,7 @@ internal static class SkepCommand
         root.Add(Deploy.AbandonedCommand.Create());
         root.Add(ExecAgentCommand.Create());
         root.Add(ApplyGrantCommand.Create());
+        root.Add(ReplicaAgentCommand.Create());
         OldSpelling.AddAll(root);
         return root;
     }

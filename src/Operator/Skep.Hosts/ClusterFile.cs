@@ -19,7 +19,7 @@ public static partial class ClusterFile
         EngineSource.Key, "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
     private static readonly string[] HostKeys =
-        ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey];
+        ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey, ReplicaLabels.FileKey];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
     /// <exception cref="CommandException">There is no such file, or it is not what it may be.</exception>
@@ -369,6 +369,7 @@ public static partial class ClusterFile
             Availability = availability,
             Labels = labels,
             HasHostAccess = reader.OneOf(host, HostLabel.FileKey, "true", "false") == "true",
+            HasReplicas = reader.OneOf(host, ReplicaLabels.FileKey, "true", "false") == "true",
         });
     }
 

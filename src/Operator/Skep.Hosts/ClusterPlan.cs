@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
+using Skep.Hosts.Replicas;
 using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts;
@@ -43,6 +44,7 @@ public static class ClusterPlan
         if (!spec.OnlyInstalls)
         {
             changes.AddRange(WrapperPlan.Changes(spec, seen, present));
+            changes.AddRange(ReplicaHostPlan.Changes(spec, seen, present));
             changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
             changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
             CheckAccessIsKept(spec, seen, changes);
@@ -186,7 +188,7 @@ public static class ClusterPlan
         if (spec.Size > FewHosts && facts.NeighbourLimit < neighbours)
             yield return new HostChange.RaiseNeighbourLimit(host, neighbours);
         // Sending the image to thousands of workers would take hours. They pull it from the built-in registry.
-        var keepsImage = host.Role == HostRole.Manager || host.HasHostAccess || spec.Size <= FewHosts;
+        var keepsImage = host.Role == HostRole.Manager || host.HasHostAccess || host.HasReplicas || spec.Size <= FewHosts;
         if (keepsImage && spec.SystemImage?.For(facts.Architecture) is { } image && facts.SystemImages?.Contains(image.Tag) == false)
             yield return new HostChange.InstallSystemImage(host, image);
         // A host that is no manager any more may still have a skepd that serves TLS, and must learn who lost access.
@@ -283,6 +285,7 @@ public static class ClusterPlan
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
             .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
             .UnionBy(NetworkPlan.PublicAddressOf(spec, host, facts), label => label.Key)
+            .UnionBy(ReplicaHostPlan.LabelsOf(host, facts), label => label.Key)
             .UnionBy(WrapperPlan.LabelsOf(host, facts, node), label => label.Key)
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();
         if (labels.Count > 0 || availability != node.Availability)

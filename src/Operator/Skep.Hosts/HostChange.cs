@@ -23,6 +23,7 @@ public enum Phase
     JoinManager,
     JoinWorker,
     Wrapper,
+    Replicas,
     Node,
     Promotion,
     Demotion,
@@ -150,6 +151,17 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public override string Text => IsEnabled ? "turn host access off" : "remove the unused runtime wrapper";
     }
 
+    /// <param name="Tag">That of the system image with its program.</param>
+    public sealed record InstallReplicaAgent(HostSpec Host, string Tag, bool IsRepair) : HostChange(Phase.Replicas, Host)
+    {
+        public override string Text => $"{(IsRepair ? "reinstall" : "install")} DRBD's tools and the agent for replicated volumes";
+    }
+
+    public sealed record RemoveReplicaAgent(HostSpec Host) : HostChange(Phase.Replicas, Host)
+    {
+        public override string Text => "remove the agent for replicated volumes";
+    }
+
     public sealed record Configure(HostSpec Host, Phase When) : HostChange(When, Host)
     {
         public override string Text => "write /etc/skep/skepd.json and restart skepd";
@@ -205,10 +217,11 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
             .Where(label => label.Key != DockerLabels.PruneImages || Host.Labels.ContainsKey(label.Key))
-            .Where(label => !HostLabel.IsOne(label.Key))
+            .Where(label => !HostLabel.IsOne(label.Key) && label.Key != ReplicaLabels.Address)
             .Select(label => label.Key switch
             {
                 SpareManagers.MaintenanceLabel => "end the interrupted maintenance",
+                ReplicaLabels.Host => $"{(label.Value is null ? "stop offering" : "offer")} the node for replicated volumes",
                 DockerLabels.Namespace =>
                     $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}",
                 _ => $"label {label.Key}={label.Value}",

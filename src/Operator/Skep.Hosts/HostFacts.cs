@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Skep.Hosts.Network;
+using Skep.Hosts.Replicas;
 using Skep.Hosts.Rotation;
 using Skep.Hosts.Wrapper;
 
@@ -100,6 +101,9 @@ public sealed record HostFacts
     /// <summary>Null if the host has no runtime wrapper.</summary>
     public WrapperFacts? Wrapper { get; init; }
 
+    /// <summary>Null if the host has no agent for replicated volumes.</summary>
+    public ReplicaFacts? Replicas { get; init; }
+
     internal static async Task<HostFacts> ReadAsync(ISsh ssh, SshTarget host, CancellationToken cancellation) =>
         Parse(await ssh.InspectAsync(host, HostScript.InspectFacts, cancellation));
 
@@ -132,6 +136,7 @@ public sealed record HostFacts
         Network = HostNetwork.Parse(output),
         Rotation = RotationMark.Parse(output["rotation"]),
         Wrapper = WrapperFacts.Parse(output),
+        Replicas = ReplicaFacts.Parse(output),
         EngineTls = output["engine-tls"],
         SkepdAuthority = output["manager-ca"],
         EngineAuthority = output["engine-ca"],

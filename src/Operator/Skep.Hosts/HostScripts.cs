@@ -19,6 +19,7 @@ public enum HostScript
     MarkRotation, FinishRotation, CreateMeshKey, ExpectMeshKey,
     LoadFirewall, RemoveFirewall, EditHostFirewall, RaiseNeighbourLimit,
     InstallWrapperProgram, InstallWrapperScript, ReloadEngine, RemoveWrapperProgram, RemoveWrapperFolder,
+    InstallReplicaAgent, RemoveReplicaAgent,
     Leave, HoldVolumes, StopManager, RemoveSkep, DeleteData,
 }
 

@@ -21,6 +21,9 @@ public sealed record HostSpec(SshTarget Target, HostRole Role)
     /// <summary>Whether it gets the runtime wrapper, for services with devices and privileges.</summary>
     public bool HasHostAccess { get; init; }
 
+    /// <summary>Whether it may have copies of replicated volumes.</summary>
+    public bool HasReplicas { get; init; }
+
     /// <summary>The name of the machine, if a group in cluster.yaml made it; null for hosts that the file names.</summary>
     public string? Machine { get; init; }
 

@@ -68,6 +68,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.InstallWrapper install =>
             new WrapperSetup(ssh, change.Host.Target, cancellation).InstallAsync(install.Tag, facts!.Wrapper),
         HostChange.RemoveWrapper => new WrapperSetup(ssh, change.Host.Target, cancellation).RemoveAsync(),
+        HostChange.InstallReplicaAgent install => RunAsync(change, HostScript.InstallReplicaAgent, [install.Tag], cancellation),
+        HostChange.RemoveReplicaAgent => RunAsync(change, HostScript.RemoveReplicaAgent, [], cancellation),
         HostChange.CertifySkepd certify => CertifySkepdAsync(change.Host, certify.File, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),

@@ -56,6 +56,8 @@ public sealed class DockerApi : IDisposable
 
     public TokenClient Tokens => new(this);
 
+    public ReplicaClient Replicas => new(this);
+
     public NetworkClient Networks => new(this);
 
     public ObjectClient<Types.Config, Types.ConfigSpec> Configs => new(this, "/configs", config => config.Spec);

@@ -8,6 +8,9 @@ namespace Skep.Docker;
 /// <param name="Hostname">Finds the host again when it rejoins under another node ID.</param>
 public sealed record VolumeRecord(string Volume, string Id, string NodeId, string Hostname)
 {
+    /// <summary>Begins all its labels, apart from the kind.</summary>
+    public const string LabelPrefix = VolumeLabel;
+
     private const string VolumeLabel = $"{RecordLabels.Prefix}volume";
     private const string IdLabel = $"{VolumeLabel}.id";
     private const string NodeLabel = $"{VolumeLabel}.node";
@@ -96,6 +99,9 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>The fingerprint of the copy that the last move has left. A killed move does not mark that copy.</summary>
     public string? MovedFingerprint { get; init; }
 
+    /// <summary>Whether the leader keeps a <see cref="ReplicationStatus"/> in the record, and the volume's owner as its node.</summary>
+    public bool IsReplicated { get; init; }
+
     /// <summary>Whether Skep's managers start no task on the volume.</summary>
     public bool BlocksTasks => IsHeld || Doubt != VolumeDoubt.None;
 
@@ -124,6 +130,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
                 Source = labels.TryGetValue(SourceLabel, out var source) ? string.Concat(source.Where(c => !char.IsControl(c))) : null,
                 Left = DepartureIn(labels),
                 OldCopies = new(labels.GetValueOrDefault(OldCopiesLabel)),
+                IsReplicated = labels.ContainsKey(ReplicationStatus.Prefix),
                 MovedFingerprint = labels.GetValueOrDefault(MovedLabel),
             }
             : null;

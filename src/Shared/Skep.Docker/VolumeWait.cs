@@ -19,14 +19,18 @@ public sealed partial record VolumeWait(string Volume, string Hostname, string O
     /// <summary>See <see cref="VolumeRecord.Doubt"/>.</summary>
     public const string InDoubt = "may have an old copy";
 
-    public bool IsHeld => Obstacle is Held or InDoubt;
+    /// <summary>The owner of a replicated volume cannot mount it yet.</summary>
+    public const string NotServing = "does not serve it yet";
+
+    public bool IsHeld => Obstacle is Held or InDoubt or NotServing;
 
     public bool IsNodeRemoved => Obstacle == NodeRemoved;
 
     public bool IsNodeForeign => Obstacle == NodeForeign;
 
     /// <param name="blocking">See <see cref="VolumeRecord.BlocksTasks"/>.</param>
-    public static VolumeWait Of(VolumeRecord blocking) => new(blocking.Volume, blocking.Hostname, blocking.IsHeld ? Held : InDoubt);
+    public static VolumeWait Of(VolumeRecord blocking) =>
+        new(blocking.Volume, blocking.Hostname, blocking.IsHeld ? Held : blocking.IsReplicated ? NotServing : InDoubt);
 
     /// <returns>Null if the task's error is of another kind.</returns>
     public static VolumeWait? Parse(string error) => Pattern().Match(error) is { Success: true } match

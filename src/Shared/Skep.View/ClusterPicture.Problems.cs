@@ -35,7 +35,10 @@ public abstract partial class ClusterPicture
 
     private ReleaseRecords Releases => field ??= new(Configs, Time);
 
-    private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time);
+    private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time)
+    {
+        Replicated = ReplicaConditions.NamesIn(Configs),
+    };
 
     /// <summary>Nearly all services simply run, and nobody looks at them again.</summary>
     private IReadOnlyList<ServiceCase> Cases => field ??=
@@ -193,7 +196,8 @@ public abstract partial class ClusterPicture
         Obstacles = () => ObstaclesOf(service.Id),
         Needs = () => NeedsOf(service.Id),
         LostData = () => Data.LostNode(service.Id),
-        DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs, Namespace),
+        DoubtOf = volume => ReplicaConditions.WaitOf(volume, service, Configs, Nodes)
+            ?? CopyConditions.DoubtOf(volume, service, Configs, Namespace),
         Dependencies = DependenciesOf(service),
         Nodes = Nodes,
         Services = Services,

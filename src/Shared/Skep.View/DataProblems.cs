@@ -43,6 +43,9 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     /// <summary>By id and by name.</summary>
     private readonly Lazy<ILookup<string, NodeRow>> _nodes = new(() => nodes.SelectMany(node => new[] { node.Id, node.Name }, (node, key) => (key, node)).ToLookup(pair => pair.key, pair => pair.node));
 
+    /// <summary>The volumes that place their services, whatever the constraints say.</summary>
+    internal IReadOnlyCollection<string> Replicated { get; init; } = [];
+
     /// <summary>Only backups that somebody counts on have faults. A volume without any may be a cache, or saved by other means.</summary>
     public IReadOnlyList<VolumeRow> Volumes => field ??=
     [
@@ -123,7 +126,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
     public Problem? LostNode(string serviceId)
     {
-        if (_services.GetValueOrDefault(serviceId) is not { } service || NodeConstraint.NodeIn(service.Constraints) is not { } tie)
+        if (_services.GetValueOrDefault(serviceId) is not { } service || NodeConstraint.NodeIn(service.Constraints) is not { } tie
+            || service.Volumes.Any(Replicated.Contains))
             return null;
         var (node, saved) = (NodeOf(service),
             service.Volumes.Except(service.Shared).Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());

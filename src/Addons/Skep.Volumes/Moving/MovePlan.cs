@@ -120,6 +120,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             group = wide.NodesIn(map).TrueForAll(node => node == source.ID) ? wide : GroupOf(stays: true, isWide: false);
         }
         var moved = group.Users;
+        var replicated = group.OnNode.Select(map.Records.GetValueOrDefault).FirstOrDefault(record => record?.IsReplicated == true);
+        if (replicated is not null && (source.ID != target.ID || source.ID != replicated.NodeId))
+            throw OnlyToStandby(replicated);
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != NodeState.Ready && !(isSaved && node != target))
             is { } lost)
         {
@@ -140,7 +143,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (source.ID != target.ID && !isSaved)
             MoveChecks.CheckDrivers(group, source);
         MoveChecks.CheckFolders(group, target, map.Services, isMove: source.ID != target.ID && !isSaved);
-        bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
+        bool NeedsPin(Types.Service service) => replicated is null && group.MountsOf(service).Any(VolumeUse.NeedsPin);
         var placed = moved.Where(service => service.Spec.Mode.Replicated is not null)
             .Select(service => Place(service, source, target, NeedsPin(service)));
         var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service), isSaved))
@@ -160,6 +163,10 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw UnfinishedRestore(unfinished);
         return isSaved || !plan.IsMixed ? plan : throw UnfinishedRestore(volume);
     }
+
+    public static CommandException OnlyToStandby(VolumeRecord replicated) => new(
+        $"{replicated.Volume} is replicated, so it goes from {replicated.Hostname} only to its standby: "
+        + $"skep volume move {replicated.Volume} STANDBY. If it does not run, see: skep status");
 
     internal static CommandException UnfinishedRestore(string volume) => new($"a restore of {volume} has not ended. "
         + $"If it was interrupted, repeat it with the same options. For the newest backup: skep volume restore {volume}");

@@ -19,6 +19,7 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
     public async Task<string> RemoveVolumeAsync(string volume, string? node, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        Client.Objects.ReplicaClient.RequirePlain(map.Records.GetValueOrDefault(volume));
         var (place, isCurrent) = Locate(volume, node, map);
         var name = place.Description.Hostname;
         var saved = (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume)?.State.Saved;

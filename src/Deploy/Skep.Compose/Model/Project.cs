@@ -89,6 +89,10 @@ public sealed record Volume : ComposeObject
     public bool External { get; set; }
 
     public IReadOnlyDictionary<string, string>? Labels { get; set; }
+
+    /// <summary>The size in its x-replicated, which docker compose prints only as YAML; null without that key.</summary>
+    [JsonIgnore]
+    public string? ReplicatedSize { get; set; }
 }
 
 /// <summary>A config or a secret.</summary>

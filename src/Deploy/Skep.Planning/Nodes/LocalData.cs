@@ -33,6 +33,9 @@ public sealed record LocalData(DataKind Kind, string Name, string Service, DataE
     /// <summary>Whether skep node empty takes it along.</summary>
     public bool IsMovable { get; init; }
 
+    /// <summary>Whether it is a replicated volume, which a drain moves to its standby.</summary>
+    public bool IsReplicated { get; init; }
+
     /// <inheritdoc cref="MountStorage.HasDriver"/>
     public bool HasDriver { get; init; }
 

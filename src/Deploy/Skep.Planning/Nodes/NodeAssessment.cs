@@ -120,7 +120,8 @@ public sealed class NodeAssessment
             if (Has(disk, DataKind.BindMount, folder.Path) != false)
                 yield return DataOf(DataKind.BindMount, folder.Path, user, node, DataEvidence.Current);
         }
-        foreach (var volume in volumes.Where(volume => SavedFolder.Parse(volume) is null && Has(disk, DataKind.Volume, volume) != false))
+        foreach (var volume in volumes.Where(volume => SavedFolder.Parse(volume) is null)
+            .Where(volume => IsReplicated(volume) || Has(disk, DataKind.Volume, volume) != false))
         {
             var users = Facts.Services.Where(service => service.Spec.TaskTemplate.LocalVolumes().Contains(volume)).ToList();
             foreach (var service in users.Where(service => DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()))
@@ -160,7 +161,8 @@ public sealed class NodeAssessment
         {
             IsMovable = kind == DataKind.Volume && evidence == DataEvidence.Current && service is not null
                 && !service.Spec.IsPerNode() && !VolumeLabels.IsSkeps(service.Spec.Labels),
-            IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal()
+            IsReplicated = IsReplicated(name),
+            IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal() && !IsReplicated(name)
                 && Facts.Nodes.Any(other => other.ID != node.ID && service.Spec.Fits(other)),
             StopWarning = evidence == DataEvidence.Current && service is not null && node.TakesTasks()
                 && DatabaseFiles.InUseBy(service.Spec).FirstOrDefault(mount => mount.Source == name) is { } file
@@ -168,6 +170,8 @@ public sealed class NodeAssessment
                     : null,
             LastBackup = VolumeOf(kind, name, service) is { } volume && Facts.Backups.TryGetValue(volume, out var time) ? time : null,
         };
+
+    private bool IsReplicated(string volume) => Facts.Records.GetValueOrDefault(volume)?.IsReplicated == true;
 
     /// <returns>The name of its record and its backups; null if it can have none.</returns>
     private static string? VolumeOf(DataKind kind, string name, Service? service) => kind == DataKind.Volume ? name

@@ -36,7 +36,7 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     /// <summary>The services that do not run until the node is back.</summary>
     public IEnumerable<string> WaitingServices => Action is NodeAction.Maintenance or NodeAction.Drain
         ? Data.Where(data => data is { Evidence: DataEvidence.Current, Kind: DataKind.Volume or DataKind.BindMount, Service.Length: > 0 })
-            .Select(data => data.Service).Except(AtRisk.Select(data => data.Service))
+            .Where(data => !data.IsReplicated).Select(data => data.Service).Except(AtRisk.Select(data => data.Service))
         : [];
 
     /// <param name="leaving">The IDs of all nodes that the command takes away for good.</param>
@@ -90,6 +90,7 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     {
         { Kind: DataKind.Images } => "The registry copies its images once another node takes tasks. See: skep doctor",
         { Kind: DataKind.AnonymousVolume } => "An anonymous volume is empty in each new task. To keep its data, mount a named volume there",
+        { IsReplicated: true } => $"{data.Name} is replicated. First move it to its standby: skep volume move {data.Name} NODE",
         { HasDriver: true } => $"If every node reaches the data of {data.Name}, list the volume under {MountStorage.ComposeKey}, and "
             + $"deploy. Otherwise stop {data.Service}, back up the volume, "
             + $"and run: skep volume restore {data.Name} --to NODE",

@@ -81,7 +81,10 @@ internal sealed record VolumeLocation(string Source)
     {
         var (name, search) = (record.Volume, cluster.VolumeSearches.GetValueOrDefault(record.Volume));
         var node = cluster.FindNode(record.NodeId);
-        var rejoined = node?.Status.State == NodeState.Ready ? null : RejoinedHost(record, node, cluster);
+        // The leader knows which copy is current, and the nodes' plain volumes say nothing of it.
+        if (record.IsReplicated)
+            (active, wasUsedThere) = ([], true);
+        var rejoined = record.IsReplicated || node?.Status.State == NodeState.Ready ? null : RejoinedHost(record, node, cluster);
         if (rejoined is not null && search?.Found.Contains(rejoined.ID) == true)
             node = rejoined;
         var location = new VolumeLocation(name)

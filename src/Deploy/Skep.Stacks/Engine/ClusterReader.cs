@@ -35,9 +35,11 @@ internal sealed class ClusterReader(DeployContext context, string project)
 
         var withData = all.Where(service => Matters(service)
             && (service.Spec.PinnedNode() is not null || service.Spec.TaskTemplate.Sources().Any())).ToList();
+        var replications = await _api.Replicas.StatusesAsync(records.Values.Where(one => volumes.Contains(one.Volume)), cancellation);
         var nodeIds = withData
             .SelectMany(service => tasks[service.ID].Select(task => task.NodeID).Append(service.Spec.PinnedNode()))
-            .Concat(volumes.Select(volume => records.GetValueOrDefault(volume)?.NodeId));
+            .Concat(volumes.Select(volume => records.GetValueOrDefault(volume)?.NodeId))
+            .Concat(replications.Values.Select(status => status.StandbyId));
         var permit = await _api.PermitAsync(cancellation);
         return new()
         {
@@ -55,6 +57,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             FormerFiles = await FormerFilesAsync(deployment, services[true], configs, secrets, cancellation),
             VolumeRecords = records,
             StorageRecords = storage,
+            Replications = replications,
             // Last, so that a deployment which has begun meanwhile shows.
             Releases = await new ReleaseStore(_api).ReadAsync(project, cancellation),
             HasSkepManagers = skepd is not null && !skepd.IsManagedByEngine(),

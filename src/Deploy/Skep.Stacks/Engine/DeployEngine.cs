@@ -167,7 +167,8 @@ public sealed class DeployEngine(DeployContext context)
         }
         var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.DataNames).ToHashSet();
         var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || volume.IsUntried || started.Contains(volume.Name))
-            .Select(volume => volume.Name).Union(plan.FileMoves.Select(move => move.From.Source));
+            .Select(volume => volume.Name).Union(plan.FileMoves.Select(move => move.From.Source))
+            .Union(plan.Replicas.Select(step => step.Volume));
         return (!options.IsProjectLocked && await leases.LockProjectAsync(plan.Project, options.Timeout, cancellation))
             | await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
     }

@@ -141,6 +141,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             await leases.KeepAsync(cancellation);
             await DrainedNodes.UseAgainAsync(context.Api, manager.Id, cancellation);
         }
+        foreach (var step in plan.Replicas)
+            await new ReplicaRun(context, leases, options.Timeout).RunAsync(step, cancellation);
         await _writer.CreateObjectsAsync(plan, cancellation);
         return await new Rollout(context, plan, before, _writer, leases, options.Timeout, _untried, _files).RunAsync(cancellation);
     }

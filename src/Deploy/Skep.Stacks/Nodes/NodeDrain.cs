@@ -146,7 +146,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             await PrepareAsync(nodeId, action, cancellation);
         await UpdateAsync(nodeId, spec => spec.Availability = spec.Availability == "drain" ? "drain" : "pause", cancellation);
         // No task can arrive any more, so this assessment stays true.
-        var (node, plan) = await PrepareAsync(nodeId, action, cancellation);
+        var (node, plan, facts) = await PrepareAsync(nodeId, action, cancellation);
         var isReady = node.Status.State == NodeState.Ready;
         await WaitForJobsAsync(node, isReady ? plan.Jobs : [], cancellation);
         if (isReady && plan.StartFirst.Count > 0)
@@ -155,7 +155,11 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             await _placements.RemoveAvoidanceAsync(node, cancellation); // Left by an interrupted run.
         if (action == NodeAction.NamespaceMove)
             return;
+        var replicas = new ReplicaHandOver(api, _poller, report);
+        var moving = await replicas.UntilInSyncAsync(node, facts, cancellation);
         await UpdateAsync(nodeId, spec => spec.Availability = "drain", cancellation);
+        foreach (var volume in moving)
+            await replicas.UntilMovedAsync(volume, nodeId, cancellation);
         async Task<bool> IsEmptyAsync() =>
             !(await TasksOnAsync(node, cancellation))
                 .Any(task => task.Status.State is TaskState.Running or TaskState.Starting or TaskState.Preparing);
@@ -166,7 +170,8 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         }
     }
 
-    private async Task<(Types.Node Node, DrainPlan Plan)> PrepareAsync(string nodeId, NodeAction action, CancellationToken cancellation)
+    private async Task<(Types.Node Node, DrainPlan Plan, DataFacts Facts)> PrepareAsync(
+        string nodeId, NodeAction action, CancellationToken cancellation)
     {
         var nodes = await api.Nodes.ListAsync(cancellation);
         var node = nodes.FirstOrDefault(node => node.ID == nodeId) ?? throw new CommandException($"the node {nodeId} has been removed");
@@ -176,7 +181,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         var plan = DrainPlan.Of(cost, assessment.Facts, guard.Abandoned);
         foreach (var (service, placement) in plan.Waits)
             await _placements.AddAsync(service, placement, cancellation);
-        return (node, plan);
+        return (node, plan, assessment.Facts);
     }
 
     private Task MoveStartFirstAsync(Types.Node node, IReadOnlyList<Types.Service> services, CancellationToken cancellation) =>

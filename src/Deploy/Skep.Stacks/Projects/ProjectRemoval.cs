@@ -51,6 +51,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
     public async Task<RemovalPlan> PlanAsync(bool removesVolumes, CancellationToken cancellation)
     {
         var plan = await ReadAsync(removesVolumes, new Dictionary<string, VolumeSearch>(), cancellation);
+        foreach (var volume in plan.RemovedVolumes)
+            Client.Objects.ReplicaClient.RequirePlain(plan.Cluster.VolumeRecords.GetValueOrDefault(volume.Name));
         if (plan.Cluster.Permit.IsConfined)
             return await PlanThroughManagerAsync(plan, removesVolumes, cancellation);
         if (!plan.RemovedVolumes.Any())

@@ -46,6 +46,7 @@ public sealed class SwarmApi : IDisposable
         new NodeEndpoints(swarm).Map(fresh);
         new NamespaceEndpoints(swarm).Map(fresh);
         new TokenEndpoints(swarm, time).Map(fresh);
+        new ReplicaEndpoints(swarm).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
         new AdmissionEndpoints(swarm, servesRoles).Map(fresh);
         new NodeVolumeEndpoints(swarm, volumes).Map(fresh);

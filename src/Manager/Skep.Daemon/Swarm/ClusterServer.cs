@@ -42,6 +42,7 @@ internal sealed class ClusterServer : IAsyncDisposable
             .Add(binder => Wire.ResourceAllocator.BindService(binder, new ResourceAllocatorService(manager, time, loggers.CreateLogger<ResourceAllocatorService>())), MaxMessageBytes)
             .Add(binder => Wire.LogBroker.BindService(binder, new LogBrokerService(_logs)), MaxLogMessageBytes)
             .Add(binder => Dispatch.LogSharing.ManagerLogs.BindService(binder, new ManagerLogsService(manager, _logs, options, time)), MaxMessageBytes)
+            .Add(binder => Wire.Replicas.BindService(binder, new ReplicasService(manager, time)), ReplicasService.MaxMessageBytes)
             .Add(binder => Wire.Health.BindService(binder, new HealthService()), MaxMessageBytes)
             .Add(binder => Wire.Control.BindService(binder, new ControlService()), MaxMessageBytes)
             .Add(binder => Log.Transport.Raft.BindService(binder, new RaftService(replica, file.RaftId, RefuseSender, loggers.CreateLogger<RaftService>())), RaftService.MaxMessageBytes)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Dispatch.Outgoing;
+using Skep.Leader.Replicas;
 using Action = Skep.Wire.AssignmentChange.Types.AssignmentAction;
 
 namespace Skep.Dispatch.Assignments;
@@ -67,7 +68,7 @@ internal sealed class AssignmentSet(TaskMessages messages, string nodeId, Urgent
         urgent.Told(state, task);
         var change = Change(new OutgoingAssignment { Task = messages.Make(state, task, _isTrusted) }, Action.Update);
         changes.Add(change);
-        if (task.State == Wire.TaskState.Assigned && IsRewrittenByEngine(task.Spec))
+        if (task.State == Wire.TaskState.Assigned && (IsRewrittenByEngine(task.Spec) || ReplicaTasks.HasData(state, task.Spec.Spec)))
             changes.Add(change);
     }
 

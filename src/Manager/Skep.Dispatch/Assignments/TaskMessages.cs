@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Skep.Dispatch.Outgoing;
+using Skep.Leader.Replicas;
 
 namespace Skep.Dispatch.Assignments;
 
@@ -18,7 +19,7 @@ internal sealed class TaskMessages
         {
             Id = task.Id,
             Meta = new Wire.Meta { Version = new Wire.Version { Index = task.Version }, CreatedAt = SwarmTime.ToWire(task.CreatedAt), UpdatedAt = SwarmTime.ToWire(task.UpdatedAt) },
-            Spec = task.Spec.Encoded,
+            Spec = ReplicaTasks.ForEngine(state, task.Spec.Spec)?.ToByteString() ?? task.Spec.Encoded,
             ServiceId = task.ServiceId,
             Slot = task.ShownSlot,
             NodeId = task.NodeId,

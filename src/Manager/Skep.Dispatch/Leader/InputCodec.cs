@@ -8,6 +8,7 @@ internal static class InputCodec
 {
     private static readonly Dictionary<string, MessageDescriptor> ControlMessages =
         new[] { Wire.ControlReflection.Descriptor, Wire.NamespacesReflection.Descriptor, Wire.TokensReflection.Descriptor }
+            .Append(Wire.ReplicasReflection.Descriptor)
             .SelectMany(file => file.MessageTypes).ToDictionary(message => message.Name, StringComparer.Ordinal);
 
     public static ForwardedInput Encode(Input input) => input switch

@@ -29,6 +29,10 @@ internal static class ControlApi
         Wire.CreateTokenRequest create => TokenControl.Create(turn, create),
         Wire.RevokeTokenRequest revoke => TokenControl.Revoke(turn, revoke),
         Wire.ApproveNodeRequest approve => TokenControl.Approve(turn, approve),
+        Wire.ReplicateVolumeRequest replicate => Replicas.ReplicaControl.Replicate(turn, replicate),
+        Wire.UnreplicateVolumeRequest unreplicate => Replicas.ReplicaControl.Unreplicate(turn, unreplicate),
+        Wire.MoveReplicaRequest move => Replicas.ReplicaControl.Move(turn, move),
+        Wire.ReplicaReport report => Replicas.ReplicaReports.Answer(turn, report),
         _ => throw new ControlException(ControlError.Unimplemented, $"{request.Descriptor.Name} is not implemented"),
     };
 }

@@ -105,7 +105,7 @@ public sealed class ConstraintEnforcementRule : IRule
         // The service's present constraints count, not the task's own. An update that changes only constraints keeps the tasks whose nodes satisfy them, so these
         // tasks still have the old ones.
         var placement = state.Services.TryGetValue(task.ServiceId, out var service) ? service.Spec.Task?.Placement : task.Spec.Spec.Placement;
-        if (placement is null || placement.Constraints.Count == 0)
+        if (placement is null || placement.Constraints.Count == 0 || Replicas.ReplicaTasks.HasData(state, task.Spec.Spec))
             return node.IsTrusted();
         if (!cache.TryGetValue(placement, out var constraints))
             cache[placement] = constraints = Constraint.Of(placement.Constraints);

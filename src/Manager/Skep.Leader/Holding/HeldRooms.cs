@@ -50,6 +50,17 @@ internal static class HeldRooms
             Replace(service, Merge(service, [target]));
     }
 
+    /// <returns>A copy that also holds its <see cref="ReplicaRooms"/>; null if the service does so already.</returns>
+    public static Service? WithReplicaRooms(ClusterState state, Service service)
+    {
+        var merged = Merge(service, ReplicaRooms.Of(state, service));
+        if (merged.SequenceEqual(Merge(service, [])))
+            return null;
+        service = service.Clone();
+        Replace(service, merged);
+        return service;
+    }
+
     /// <summary>Gives up the room of one task, which was evicted.</summary>
     public static void Evict(Service service, string nodeId, Reservation amount)
     {

@@ -18,6 +18,7 @@ public sealed class RoomReleaseRule : IRule
     /// <summary>The services and leases that only a command or a start keeps holding, with the time of the next check.</summary>
     private readonly Dictionary<string, DateTimeOffset> _due = [];
     private readonly WorkSet<string> _changed = new();
+    private ClusterState _state = new();
     private DateTimeOffset _began;
 
     public bool HasWork => _changed.Count > 0;
@@ -26,7 +27,7 @@ public sealed class RoomReleaseRule : IRule
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
-        _began = now;
+        (_state, _began) = (state, now);
         foreach (var service in state.Services.Values.Where(HeldRooms.HoldsRoom))
             _changed.Add(service.Id);
         foreach (var lease in state.Configs.Values.Where(config => config.RemovedServices.Count > 0))
@@ -42,6 +43,8 @@ public sealed class RoomReleaseRule : IRule
         else if (change is ConfigChange { New: null, Old.Spec.Annotations: var gone }
             && gone.Label(RecordLabels.Kind) == RecordLabels.Lease)
             Recheck(DateTimeOffset.MaxValue);
+        else if (change is ReplicaChange replica && replica.Old?.Epoch != replica.New?.Epoch)
+            _state.Services.MayMount(replica.Either.Name).Where(HeldRooms.HoldsRoom).ToList().ForEach(holder => _changed.Add(holder.Id));
     }
 
     public void Run(Turn turn)
@@ -64,6 +67,9 @@ public sealed class RoomReleaseRule : IRule
     {
         if (!service.HoldsRoom() || service.IsStoppedForData() || IsUpdateOpen(service))
             return;
+        var kept = ReplicaRooms.Of(turn.State, service);
+        if (service.Automation.HeldRoom.SequenceEqual(kept))
+            return;
         if (NextCheck(turn, service) is { } next)
         {
             _due[service.Id] = next;
@@ -71,6 +77,7 @@ public sealed class RoomReleaseRule : IRule
         }
         service = service.Clone();
         service.Automation.HeldRoom.Clear();
+        service.Automation.HeldRoom.Add(kept);
         // A service that is updated after its release has ended would count as changed by hand.
         turn.Emit(new Mutation { PutService = new() { Service = service }, KeepsUpdatedAt = true });
     }

@@ -51,7 +51,7 @@ public static partial class PermissionTable
         // Those of the cluster, nodes, volumes and containers.
         (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.mesh network.encrypted addons.*"),
         (Impact.Cluster, "skep.", "namespace host machine decision drained maintenance exchange prune-images simulated"),
-        (Impact.Cluster, "skep.", "files unprotected uninstalling host-access host-access.*"),
+        (Impact.Cluster, "skep.", "files unprotected uninstalling host-access host-access.* replicated-volumes replicated-volumes.address"),
         (Impact.Cluster, "skep.", "token untrusted pending claimed-hostname public-address join-tokens packing emptying"),
     ];
 

@@ -8,8 +8,12 @@ namespace Skep.Leader.Permissions;
 /// <summary>The fields of <see cref="PermissionTable"/> whose impact depends on their value. Null means harmless.</summary>
 internal static class ValueClaims
 {
-    /// <summary>ssh, the Docker API, the cluster port, VXLAN, gossip, the registry, the exec agent and WireGuard.</summary>
-    private static readonly uint[] s_hostPorts = [22, 2375, 2376, 2377, 4789, 7946, 9326, Docker.ExecAgent.Port, 51377];
+    /// <summary>ssh, the Docker API, the cluster port, VXLAN, gossip, the registry, the exec agent, WireGuard and DRBD.</summary>
+    private static readonly uint[] s_hostPorts =
+    [
+        22, 2375, 2376, 2377, 4789, 7946, 9326, Docker.ExecAgent.Port, 51377,
+        .. Enumerable.Range(Docker.ReplicaLabels.FirstPort, Docker.ReplicaLabels.MaxVolumes).Select(port => (uint)port),
+    ];
 
     /// <summary>What every container has. Careful people drop all, and add some of these again.</summary>
     private static readonly string[] s_defaultCapabilities =

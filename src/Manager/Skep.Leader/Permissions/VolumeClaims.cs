@@ -21,6 +21,7 @@ public sealed class VolumeClaims(ClusterState state, IReadOnlyList<ServiceSpec>?
     [
         .. state.Configs.RecordsOf(VolumeOptionsRecord.Kind)
             .Select(config => VolumeOptionsRecord.Parse(config.Name, config.Labels)).OfType<VolumeOptionsRecord>(),
+        .. state.Replicas.Keys.Select(id => new VolumeOptionsRecord(ReplicaLabels.EngineVolumeOf(id), IsShare: false)),
     ];
 
     /// <summary>The volumes that a spec creates with a driver or options. Skep's own services only repeat those of others.</summary>

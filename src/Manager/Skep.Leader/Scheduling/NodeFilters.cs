@@ -32,7 +32,7 @@ internal sealed class NodeFilters
                 new(ObstacleKind.Resources, $"lacks {node.ShortfallOf(reserved, ofNode)}"));
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
-        if (Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
+        if (ofNode.Pin?.IsReplicated != true && Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
             Add(Obstacle.Constraints, node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)),
                 node => NodeObstacle.Of([.. constraints.Where(one => !one.Matches(Eligibility.TraitsOf(node.Node, node.Role)))]));
         if (spec.Placement?.Platforms is { Count: > 0 } platforms)

@@ -142,6 +142,7 @@ public sealed partial class SchedulingRule : IIndexingRule
                     _loads++;
                 break;
             case NamespaceChange: _prioritiesChanged = true; break;
+            case ReplicaChange:
             case ConfigChange config when VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New):
                 _recordsChanged = _placesChanged = true;
                 break;

@@ -1,4 +1,5 @@
 using Skep.Docker;
+using Skep.Leader.Replicas;
 using Skep.Wire;
 
 namespace Skep.Leader.Scheduling;
@@ -18,6 +19,9 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <summary>A record that keeps the task from every node; null if none does.</summary>
     public VolumeRecord? Held => Record.BlocksTasks ? Record : Next?.Held;
 
+    /// <summary>Whether a replicated volume places the task, so that constraints do not count.</summary>
+    public bool IsReplicated => Record.IsReplicated || Next?.IsReplicated == true;
+
     /// <returns>Null if no record applies.</returns>
     public static VolumePin? Of(ClusterState state, TaskRecord task) =>
         Of(state, task.Spec.ServiceAnnotations, task.Spec.Spec, isGlobal: task.Slot == 0);
@@ -26,8 +30,16 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <param name="isGlobal">Its volumes are per node, so only storage records apply.</param>
     public static VolumePin? Of(ClusterState state, Annotations service, TaskSpec spec, bool isGlobal = false)
     {
-        if (spec.Container is not { Mounts: { Count: > 0 } mounts } || CopiesVolumes(service))
+        if (spec.Container is not { Mounts: { Count: > 0 } mounts })
             return null;
+        // A helper must not get the plain volume while that is being copied in.
+        if (CopiesVolumes(service))
+        {
+            return mounts.Select(mount => ReplicaTasks.VolumeOf(state, mount)).FirstOrDefault(volume =>
+                volume?.Phase is ReplicatedVolume.Types.Phase.Filling or ReplicatedVolume.Types.Phase.Emptying) is { } converted
+                ? new(OfReplica(converted, null), null)
+                : null;
+        }
         VolumePin? pin = null;
         foreach (var mount in mounts)
         {
@@ -36,9 +48,11 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
                 && Read(state, service.Namespace, name, RecordLabels.Storage) is { } storage && At(mount, storage).BlocksTasks)
                 pin = new(storage with { Hostname = string.Concat(mount.Source.Where(letter => !char.IsWhiteSpace(letter))) }, pin);
         }
-        for (var i = mounts.Count - 1; i >= 0 && !isGlobal; i--)
+        for (var i = mounts.Count - 1; i >= 0; i--)
         {
-            if (VolumeOf(service, mounts[i]) is { } volume && Find(state, service.Namespace, volume) is { } record)
+            if (ReplicaTasks.VolumeOf(state, mounts[i]) is { Phase: not ReplicatedVolume.Types.Phase.Creating } replicated)
+                pin = new(OfReplica(replicated, Read(state, "", replicated.Name)), pin);
+            else if (!isGlobal && VolumeOf(service, mounts[i]) is { } volume && Find(state, service.Namespace, volume) is { } record)
                 pin = new(At(mounts[i], record), pin);
         }
         return pin;
@@ -86,6 +100,15 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         mount.Type switch { Mount.Types.Type.Bind => "bind", Mount.Types.Type.Volume => "volume", _ => "" },
         mount.Source, mount.Readonly, mount.VolumeOptions?.DriverConfig?.Options, mount.VolumeOptions?.Labels);
 
+    /// <summary>Deployers write records, so the record can only hold the tasks back.</summary>
+    private static VolumeRecord OfReplica(ReplicatedVolume volume, VolumeRecord? record) =>
+        new(volume.Name, volume.Id, volume.Owner.NodeId, volume.Owner.Hostname)
+        {
+            IsReplicated = true,
+            IsHeld = record?.IsHeld == true,
+            Doubt = ReplicaRecords.IsServed(volume) ? VolumeDoubt.None : VolumeDoubt.Unconfirmed,
+        };
+
     /// <summary>Storage that was left blocks only the writers at its former path. Others may copy its data.</summary>
     private static VolumeRecord At(Mount mount, VolumeRecord record) =>
         record is { Doubt: VolumeDoubt.Left, Left: { } left } && (mount.Readonly || mount.Target != left.Target)
@@ -98,7 +121,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         : null;
 
     /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>
-    private static bool CopiesVolumes(Annotations service) =>
+    public static bool CopiesVolumes(Annotations service) =>
         FullName.Short(service.Labels.GetValueOrDefault(DockerLabels.Stack, "")) == VolumeLabels.Stack;
 
     /// <param name="source">The volume's name on the engines, which has a prefix if it belongs to a namespace.</param>
@@ -115,6 +138,8 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     private static VolumeRecord? Read(ClusterState state, string space, string volume, string kind = RecordLabels.Volume)
     {
         var config = state.Configs.ByName(FullName.Of(RecordLabels.NameOf(volume, kind), space));
-        return VolumeRecord.Parse(config?.Spec.Annotations.Labels) is { } record && record.Volume == volume ? record : null;
+        return VolumeRecord.Parse(config?.Spec.Annotations.Labels) is { } record && record.Volume == volume
+            ? record with { IsReplicated = false }
+            : null;
     }
 }

@@ -22,7 +22,17 @@ public static class RestoredRecords
         Apply(state => Recorded(state).Concat(Unrecorded(state, newId))
             .Concat(RestoredStorage.Unconfirmed(state, newId)).Concat(Leases(state))
             .Select(config => new Mutation { PutConfig = new() { Config = config } }));
+        Apply(state => state.Replicas.Values.OrderBy(volume => volume.Id, StringComparer.Ordinal)
+            .Select(volume => new Mutation { PutReplicatedVolume = Restored(volume, now) }));
         Apply(StopStartingTasks);
+    }
+
+    /// <summary>Its hosts may know later epochs. The time is above all of them.</summary>
+    internal static ReplicatedVolume Restored(ReplicatedVolume volume, DateTimeOffset now)
+    {
+        volume = new(volume) { RestoredAt = Math.Max(now.ToUnixTimeMilliseconds(), Math.Max(volume.Epoch, volume.RestoredAt) + 1) };
+        volume.Owner.HasAnswered = volume.Standby.HasAnswered = false;
+        return volume;
     }
 
     /// <summary>Their commands may have ended long ago, so the leader must not undo what they were doing.</summary>

@@ -21,6 +21,13 @@ internal static class VolumeListOutput
         ["away"] = row.Backup?.Away,
         ["verified"] = row.Backup?.Verified?.ToString("O"),
         ["failure"] = (row.Backup?.Failure ?? row.Backup?.VerifyFailure)?.Reason,
+        ["replication"] = row.Replication is not { } status ? null : new JsonObject
+        {
+            ["state"] = status.StateName,
+            ["standby"] = status.Standby,
+            ["percent"] = status.Percent,
+            ["error"] = status.Error,
+        },
         ["services"] = new JsonArray([.. row.Services.Select(service => (JsonNode)service)]),
     };
 
@@ -34,6 +41,8 @@ internal static class VolumeListOutput
             row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
             row.UsedBy,
         }));
+        foreach (var row in list.Rows.Where(row => row.Replication is not null))
+            Console.WriteLine($"{row.Volume} is replicated: on {row.Node}, {row.Replication}");
         foreach (var fault in list.Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? [])
             .Distinct())
             Console.WriteLine($"{fault.Text}\n  -> {fault.Command.Line}");

@@ -13,6 +13,7 @@ public static class Checks
         new("Docker, skepd, tunnels and forwarding", true, HealthChecks.HostFaults),
         new("Docker socket of managers", true, SocketChecks.Find),
         new("runtime wrapper", true, WrapperChecks.Find),
+        new("replicated volumes", true, ReplicaChecks.Find),
         new("routes into docker_gwbridge", true, NetworkChecks.Bridges),
         new("ports between hosts", true, NetworkChecks.Ports),
         new("packet sizes (MTU)", true, NetworkChecks.PacketSizes),

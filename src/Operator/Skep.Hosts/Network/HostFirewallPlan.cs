@@ -77,6 +77,9 @@ public static class HostFirewallPlan
             new("tcp", isManager ? [HostWork.ClusterPort, GossipPort] : [GossipPort]),
             new("udp", [.. new[] { (int)seen.DataPort, GossipPort }.Order()]),
         ];
+        // The agent's own table opens each port only to the volume's other host.
+        if (host.HasReplicas && spec.Mesh is not null)
+            swarm.Add(new("tcp", [.. Enumerable.Range(ReplicaLabels.FirstPort, ReplicaLabels.MaxVolumes)]));
         if (spec.EncryptsOverlays == true)
             swarm.Add(new("esp", []));
         var others = members.Where(address => !seen.Hosts[host.Target].Addresses.Contains($"{address}"))

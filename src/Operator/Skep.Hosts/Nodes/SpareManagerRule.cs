@@ -5,7 +5,7 @@ internal static class SpareManagerRule
 {
     /// <summary>A manager is drained when at least as many workers can run tasks, unless a service needs it or has data there.</summary>
     public static bool IsSpare(ClusterSpec spec, Observation seen, HostSpec host, NodeFacts node) =>
-        host.Role == HostRole.Manager && node is { IsNeeded: false, HasData: false }
+        host is { Role: HostRole.Manager, HasReplicas: false } && node is { IsNeeded: false, HasData: false }
         && Workers(spec, seen, NamespaceOf(node.Labels)) >= spec.Managers.Select(manager => seen.NodeOf(manager.Target)?.Id).Distinct().Count();
 
     /// <summary>The drains that the plan has only once its hosts have joined and its managers are demoted.</summary>
@@ -23,7 +23,8 @@ internal static class SpareManagerRule
             var space = NamespaceOf(host.Labels) ?? NamespaceOf(node?.Labels);
             var isDrained = host.Availability is not null
                 ? host.Availability == "drain" && node is null
-                : host.Role == HostRole.Manager && Workers(spec, seen, space) + newWorkers[space].Count() >= managers
+                : host is { Role: HostRole.Manager, HasReplicas: false }
+                    && Workers(spec, seen, space) + newWorkers[space].Count() >= managers
                     && (node is null || (node is { Availability: not "drain", IsNeeded: false, HasData: false } && !IsSpare(spec, seen, host, node)));
             if (isDrained)
                 yield return new(host, node);

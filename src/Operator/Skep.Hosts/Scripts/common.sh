@@ -7,6 +7,7 @@ docker="docker -H unix://$socket"
 daemon_json=/etc/docker/daemon.json
 firewall_rules=/etc/skep/firewall.nft
 wrapper_home=/usr/local/lib/skep-wrapper
+replica_home=/usr/local/lib/skep-replicas
 rotation_mark=/etc/skep/rotation
 # Followed by .key, .conf and .mark, and by .next for the key that a rotation has created.
 wireguard=/etc/wireguard/skep0

@@ -39,6 +39,7 @@ inspect_facts() {
     (PATH=$PATH:/usr/sbin:/sbin; has iptables) || echo "iptables=none"
     echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
     inspect_wrapper 2>/dev/null
+    inspect_replicas 2>/dev/null
     inspect_network
 }
 
@@ -94,6 +95,17 @@ inspect_network() {
     fi
     devices | awk '{ print $2 ":" $3 }' | words mtus
     inspect_host_firewall
+}
+
+# For ReplicaFacts. It prints nothing on a host without the agent.
+inspect_replicas() {
+    [ -d $replica_home ] || return 0
+    echo "replicas.volumes=$(find /run/skep-replicas -name 'skep*.id' | wc -l)"
+    echo "replicas.tag=$(cat $replica_home/tag)"
+    ! systemctl is-active --quiet skep-replicas || ! systemctl is-enabled --quiet skep-replicas || echo replicas.running=true
+    kernel=$(find /lib/modules/ -maxdepth 2 -name kernel | cut -d/ -f4 | sort -V | tail -n 1)
+    [ -z "$kernel" ] || grep -qs '/drbd\.ko' "/lib/modules/$kernel/modules.dep" "/lib/modules/$kernel/modules.builtin" ||
+        echo "replicas.bare-kernel=$kernel"
 }
 
 # For WrapperFacts. It prints nothing on a host that has no trace of the wrapper.

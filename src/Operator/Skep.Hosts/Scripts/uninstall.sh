@@ -1,7 +1,7 @@
 # shellcheck shell=sh source-path=SCRIPTDIR
 # Takes a host out of its cluster, and removes Skep from it.
 . ./facts.sh
-. ./network.sh
+. ./replicas.sh
 
 # Followed by the time, or by "volumes" for the list of the cluster's volumes.
 kept=/var/lib/skep-uninstalled-
@@ -39,6 +39,7 @@ leave() {
     [ "$($docker info --format '{{.Swarm.NodeID}}' 2>/dev/null)" = "$1" ] || exit 0
     { [ -S /run/skep.sock ] && docker -H unix:///run/skep.sock swarm leave --force >/dev/null 2>&1; } ||
         $docker swarm leave --force >/dev/null || exit
+    remove_replica_agent
     remove_mesh
     remove_firewall
     clean_host_firewall
@@ -100,6 +101,7 @@ remove_skep() {
     engine network rm docker_gwbridge >/dev/null 2>&1 || true
     systemctl disable --now --quiet skep-system-image.service 2>/dev/null || true
     engine images --format '{{.Repository}}:{{.Tag}}' 127.0.0.1:9326/skep 2>/dev/null | xargs -r $docker rmi >/dev/null 2>&1 || true
+    remove_replica_agent
     remove_mesh || true
     remove_firewall || true
     clean_host_firewall

@@ -36,6 +36,11 @@ public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnly
         }
         if (hosts.FirstOrDefault(host => host.Facts.EngineVersion == "stopped") is { } stopped)
             throw new CommandException($"the Docker Engine of {stopped.Target} is not responding. Nothing was changed. Run there: systemctl start docker");
+        if (hosts.FirstOrDefault(host => host.Facts.Replicas?.Volumes > 0) is { } replica)
+        {
+            throw new CommandException($"{replica.Target} has a copy of a replicated volume, which nothing could mount afterwards. "
+                + $"Nothing was changed. First deploy without {ReplicaLabels.ComposeKey}. See: skep volume ls");
+        }
         var own = hosts.Select(host => host.Facts.Engine.NodeId).ToHashSet();
         return new(hosts, [.. nodes.Where(node => !own.Contains(node.Id)).Select(node => node.Hostname)], deletesData);
     }
@@ -54,6 +59,7 @@ public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnly
             (facts.SkepVersion is not null, "skepd, skep and /etc/skep"),
             (facts.SystemImages is [_, ..], "the system image"),
             (facts.Wrapper is not null, "the runtime wrapper"),
+            (facts.Replicas is not null, "the agent for replicated volumes"),
             (facts.Network.Key is not null, "the WireGuard interface and its key"),
             (facts.Network.FirewallMark is not null, "Skep's firewall rules"),
             (facts.Network.HostFirewall?.OwnRules.Any() == true, $"the rules that Skep has added to {facts.Network.HostFirewall?.Name}"),

@@ -77,6 +77,7 @@ internal sealed class ApplyReport(OperationContext context, ClusterSpec spec)
         Phase.JoinManager => "managers",
         Phase.JoinWorker => "workers",
         Phase.Wrapper => "host access",
+        Phase.Replicas => "replicated volumes",
         Phase.Node => "labels",
         Phase.Promotion or Phase.Demotion => "roles",
         Phase.Manager or Phase.Worker => "upgrades and restarts",

@@ -22,6 +22,9 @@ public sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCo
     /// <summary>Whether an import, move or restore has not finished.</summary>
     public bool IsIncomplete { get; init; }
 
+    /// <summary>Null unless this node owns it as a replicated volume.</summary>
+    public ReplicationStatus? Replication { get; init; }
+
     /// <summary>The name of a kept copy; null for the volume itself.</summary>
     public string? Kept { get; init; }
 
@@ -59,12 +62,25 @@ public sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     /// <param name="program">Null if the nodes do not have it, and so cannot be asked.</param>
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
+        var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
+        var list = await ReadAsync(api, records, program, dockerRoot, cancellation);
+        var replications = await api.Replicas.StatusesAsync(records.Values, cancellation);
+        // The engine knows a replicated volume under another name, and its plain one is empty.
+        var rows = list.Rows.Where(row => !row.Volume.StartsWith(ReplicaLabels.EnginePrefix, StringComparison.Ordinal))
+            .Select(row => row is { IsCurrent: true, Kept: null } && replications.GetValueOrDefault(row.Volume) is { } status
+                ? row with { Replication = status, Size = status.Size }
+                : row);
+        return list with { Rows = [.. rows] };
+    }
+
+    private static async Task<VolumeList> ReadAsync(DockerApi api, IReadOnlyDictionary<string, VolumeRecord> records,
+        VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
+    {
         var permit = await api.PermitAsync(cancellation);
         if (permit.Project.Length > 0)
             throw new CommandException(
                 "a deployer cannot list the nodes' volumes. For its project's volumes and their last backups: skep status");
         var nodes = await api.Nodes.ListAsync(cancellation);
-        var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
         var used = UsesOf(await api.Services.ListAsync(cancellation),
             await api.Tasks.ListAsync(cancellation), nodes, records);
         var unused = records.Values.Where(record => !used.Any(use => (use.Volume, use.Node) == (record.Volume, record.NodeId)));

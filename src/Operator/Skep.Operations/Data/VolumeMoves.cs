@@ -13,6 +13,8 @@ public static class VolumeMoves
     public static async Task MoveAsync(VolumeSession session, string volume, string node, bool replaces,
         CancellationToken cancellation)
     {
+        if (await ReplicaMoves.TryAsync(session, volume, node, force: false, cancellation))
+            return;
         var plan = await MovePlan.ReadAsync(session.Api, volume, node, isSaved: false, cancellation);
         if (plan.Stays)
         {

@@ -18,6 +18,8 @@ public static class VolumeRestores
     /// <summary>Switches a volume's services to the copy that a node has.</summary>
     public static async Task UseAsync(VolumeSession session, string volume, string node, CancellationToken cancellation)
     {
+        if (await ReplicaMoves.TryAsync(session, volume, node, force: true, cancellation))
+            return;
         var place = await MovePlan.ReadAsync(session.Api, volume, node, isSaved: true, cancellation);
         await RunAsync(session, [RestorePlan.InPlace(place)], replaces: false, cancellation);
     }

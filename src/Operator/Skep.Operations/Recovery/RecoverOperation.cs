@@ -205,6 +205,12 @@ public sealed class RecoverOperation
 
         // The credentials or the address may be new.
         await new SchedulerService(api).PutStorageAsync(_request.Storage, cancellation);
+        // Their hosts are lost, so they return from their backups as plain volumes. The next deployment replicates them again.
+        foreach (var record in (await new Stacks.Records.VolumeRecordStore(api).ReadAllAsync(cancellation)).Values)
+        {
+            if (record.IsReplicated)
+                await api.Replicas.RemoveAsync(record.Volume, force: true, cancellation);
+        }
         var session = new VolumeSession(context, api, new() { Timeout = _request.Timeout });
         var lost = new LostVolumes(session.Context, Options.AbandonedVolumes, (plan, result) =>
             VolumeRestores.Record(session, plan, result));

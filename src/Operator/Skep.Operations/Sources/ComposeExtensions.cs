@@ -9,6 +9,7 @@ namespace Skep.Operations.Sources;
 internal static class ComposeExtensions
 {
     private const string Ports = "x-ports";
+    private const string Replicated = Docker.ReplicaLabels.ComposeKey;
 
     /// <summary>Each x-NAME is another way to write the labels skep.NAME and skep.NAME.KEY.</summary>
     private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance", "affinity", "priority"];
@@ -27,6 +28,8 @@ internal static class ComposeExtensions
             if (Array.Find(topLevel, key => settings.ContainsKey(key)) is { } misplaced)
                 throw new FormatException(
                     $"services.{name}.{misplaced} belongs at the top level of the file, beside services");
+            if (settings.ContainsKey(Replicated))
+                throw new FormatException($"services.{name}.{Replicated} belongs to a volume, under the top-level key volumes");
             RefuseMistakes($"services.{name}", settings);
             if (settings.TryGetValue(Ports, out var addresses))
                 service.Addresses = Words(addresses) ?? throw new FormatException(
@@ -35,6 +38,22 @@ internal static class ComposeExtensions
                 AddLabels(service.SkepLabels, $"skep.{key}", settings[$"x-{key}"], $"services.{name}.x-{key}");
             MoveFolders(service, $"services.{name}.x-backup.folders");
         }
+        foreach (var (name, volume) in project.Volumes ?? new Dictionary<string, Volume?>())
+        {
+            if (volume is not null && stream.Documents[0].RootNode["volumes"][name] is YamlMappingNode { Children: var settings })
+                volume.ReplicatedSize = ReplicatedSizeOf($"volumes.{name}", settings);
+        }
+    }
+
+    /// <summary>With a misspelled key, the volume would silently have one copy.</summary>
+    private static string? ReplicatedSizeOf(string place, IDictionary<YamlNode, YamlNode> settings)
+    {
+        if (settings.Keys.Select(key => $"{key}").FirstOrDefault(key => Docker.Spelling.Correct(key, [Replicated]) is not null)
+            is { } wrong)
+            throw new FormatException($"{place}.{wrong} is unknown: did you mean {Replicated}?");
+        return !settings.TryGetValue(Replicated, out var value) ? null
+            : value is YamlMappingNode { Children: { Count: 1 } keys } && keys.TryGetValue("size", out var size) ? $"{size}"
+            : throw new FormatException($"{place}.{Replicated} takes only a size, such as {Replicated}: {{size: 20G}}");
     }
 
     /// <summary>The folders of x-backup have a label of their own. Alone, they ask for the default schedule.</summary>

@@ -24,6 +24,25 @@ public sealed class ImageClient(DockerApi api)
             throw new CommandException($"{error}");
     }
 
+    /// <summary>Pulls an image unless the engine has it.</summary>
+    /// <param name="registryAuth">The value of X-Registry-Auth; empty for none.</param>
+    /// <exception cref="CommandException">The engine does not have it afterwards.</exception>
+    public async Task EnsureAsync(string name, string registryAuth, CancellationToken cancellation)
+    {
+        try
+        {
+            await ConfigAsync(name, cancellation);
+        }
+        catch (DockerException e) when (e.IsNotFound)
+        {
+            // Without a tag, an engine pulls all of them.
+            var tag = name.Split('/')[^1].Contains(':') ? "" : "&tag=latest";
+            using var body = new ByteArrayContent([]) { Headers = { { "X-Registry-Auth", registryAuth } } };
+            await api.UploadAsync($"/images/create?fromImage={Uri.EscapeDataString(name)}{tag}", body, cancellation);
+            await ConfigAsync(name, cancellation);
+        }
+    }
+
     public Task SaveAsync(string name, PartWriter write, CancellationToken cancellation) =>
         api.DownloadAsync($"/images/get?names={Uri.EscapeDataString(name)}", write, cancellation);
 

@@ -12,6 +12,7 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(IEnumerable<Types.ClusterNamespace>))]
 [JsonSerializable(typeof(IEnumerable<Types.NodeToken>))]
 [JsonSerializable(typeof(Types.NodeTokenRevocation))]
+[JsonSerializable(typeof(Types.ReplicaRequest))]
 [JsonSerializable(typeof(Types.AdmissionRequest))]
 [JsonSerializable(typeof(Types.AdmissionResult))]
 [JsonSerializable(typeof(Types.VolumeListResponse))]

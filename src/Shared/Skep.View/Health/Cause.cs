@@ -104,6 +104,7 @@ public sealed record Cause(string Name)
     public static readonly Cause DataNodeLost = At(PathStep.Engine, "data-node-lost");
     public static readonly Cause DataNodeRejoined = At(PathStep.Engine, "data-node-rejoined");
     public static readonly Cause DataNodeUnavailable = At(PathStep.Manager, "data-node-unavailable");
+    public static readonly Cause ReplicaUnavailable = At(PathStep.Manager, "replica-unavailable");
     public static readonly Cause PausedForData = new("paused-for-data");
     public static readonly Cause RestoreIncomplete = new("restore-incomplete");
     public static readonly Cause TwoWriters = new("two-writers");

@@ -4,7 +4,7 @@ namespace Skep.View.Health;
 
 /// <summary>Whether one thing that a user asked for holds.</summary>
 /// <param name="Kind">
-/// release, route, port, name, certificate, backup, data, schedule or gitops; for the cluster also managers, nodes,
+/// release, route, port, name, certificate, backup, data, replication, schedule or gitops; for the cluster also managers, nodes,
 /// network, proxy or add-on.
 /// </param>
 /// <param name="Subject">Such as a URL or a volume.</param>

@@ -13,6 +13,7 @@ internal static class ConditionTable
         RouteConditions.Judge,
         PortConditions.Judge,
         UnlessDrill(CopyConditions.Judge),
+        ReplicaConditions.Judge,
         UnlessDrill(BackupConditions.OfVolumes),
         UnlessDrill(BackupConditions.OfCluster),
         UnlessDrill(ScheduleConditions.Judge),

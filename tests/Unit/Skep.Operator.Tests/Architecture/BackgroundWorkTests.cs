@@ -27,6 +27,8 @@ public sealed partial class BackgroundWorkTests
         ["HeldPort.cs"] = "it turns engines away for seconds, until the manager has the port",
         ["Replica.cs"] = "its caller waits for it",
         ["CertificateKeeper.cs"] = "its next round waits for it",
+        ["CopyAgent.cs"] = "a later step waits for it, and reports its failure",
+        ["StandbyImages.cs"] = "its next round waits for it",
         ["LeaseRenewal.cs"] = "disposing it waits for it",
         ["ContainerStream.cs"] = "its reader waits for each frame",
     };

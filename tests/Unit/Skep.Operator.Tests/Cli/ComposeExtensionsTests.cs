@@ -33,6 +33,18 @@ public sealed class ComposeExtensionsTests
     }
 
     [Theory]
+    [InlineData("x-replicated: {size: 20G}", "20G")]
+    [InlineData("x-other: 1", null)]
+    [InlineData("x-replicate: {size: 20G}", "volumes.data.x-replicate is unknown: did you mean x-replicated?")]
+    [InlineData("x-replicated: true", "volumes.data.x-replicated takes only a size, such as x-replicated: {size: 20G}")]
+    public void A_volume_gets_its_size_or_an_error(string line, string? expected)
+    {
+        var project = Project.Parse("""{ "volumes": { "data": {} } }""");
+        var error = Record.Exception(() => ComposeExtensions.Add(project, $"volumes:\n  data:\n    {line}\n"));
+        Assert.Equal(expected, error?.Message ?? project.Volumes!["data"]!.ReplicatedSize);
+    }
+
+    [Theory]
     [InlineData("x-shedule: '@daily'", "services.web.x-shedule is unknown: did you mean x-schedule?")]
     [InlineData("deploy: { x-schedule: '@daily' }", "services.web.deploy.x-schedule belongs in the service itself, beside deploy")]
     public void A_misspelled_or_misplaced_key_is_refused(string line, string message) => Assert.Equal(message, Assert.Throws<FormatException>(() =>

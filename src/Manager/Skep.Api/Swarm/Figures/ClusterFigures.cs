@@ -48,6 +48,7 @@ internal sealed class ClusterFigures
             state.Services.Values.Select(service => (Service: service, Counts: state.Tasks.CountsOf(service.Id))).ToList(),
             state.Networks.Values.ToList(),
             state.Cluster?.RootCa?.CaCert));
+        Replicated = store.Read(state => Leader.Replicas.ReplicaRecords.StatusesIn(state).ToList());
         string RoleOf(Wire.Node node) => SwarmRole.Of(_managers.IsManager(node.Id)).ToString();
         static string StateOf(Wire.Node node) => Words.NodeState.Of(node.Status?.State ?? default);
         _nodes = nodes.FindAll(node => node.IsTrusted());
@@ -59,6 +60,8 @@ internal sealed class ClusterFigures
         _services = [.. services.Select(s => s.Service)];
         Networks = [.. Fullest(networks, _services)];
     }
+
+    public IReadOnlyList<(string Volume, string Owner, Docker.ReplicationStatus Status)> Replicated { get; }
 
     /// <summary>The cluster's root certificate in PEM.</summary>
     public ByteString? Root { get; }

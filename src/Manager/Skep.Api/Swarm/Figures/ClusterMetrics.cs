@@ -48,6 +48,8 @@ public sealed class ClusterMetrics : IDisposable
             Conditions().Where(condition => condition.AffectsHealth).OrderBy(condition => condition.State != Condition.Bad)
                 .DistinctBy(condition => (condition.Application, condition.Kind, condition.Subject)).Take(MaxNamed)
                 .Select(condition => new Figure(1, condition.Application, condition.Kind, condition.Subject, condition.State)));
+        Gauge("skep_replicated_volume", "1 for each replicated volume, with its hosts and state.", ["volume", "owner", "standby", "state"],
+            figures => figures.Replicated.Select(one => new Figure(1, one.Volume, one.Owner, one.Status.Standby, one.Status.StateName)));
         Gauge("skep_job_last_success_timestamp_seconds", "When the last successful run of a scheduled job ended, in Unix time.", ["service"], figures =>
             figures.Successes.Take(MaxNamed).Select(job => new Figure(job.At.ToUnixTimeSeconds(), job.Service)));
 

@@ -86,6 +86,9 @@ public sealed class RouteTableTests
         POST /skep/tokens/create            A  -  -  -     -  -  -  -
         POST /skep/tokens/{id}/revoke       A  -  -  -     -  -  -  -
         POST /skep/nodes/{id}/approve       A  -  -  -     -  -  -  -
+        POST /skep/replicas/{name}/update   A  -  -  -     -  -  -  -
+        POST /skep/replicas/{name}/move     A  -  -  -     -  -  -  -
+        POST /skep/replicas/{name}/remove   A  -  -  -     -  -  -  -
         DELETE /nodes/{id}                  A  -  -  -     -  -  -  -
         DELETE /services/{id}               A  A  -  -     N  N  -  -
         DELETE /secrets/{id}                A  A  -  -     N  N  -  -

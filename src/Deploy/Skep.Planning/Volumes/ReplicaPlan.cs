@@ -1,0 +1,135 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Volumes;
+
+public enum ReplicaChange
+{
+    Replicate,
+    Grow,
+
+    /// <summary>It becomes a plain volume on its owner.</summary>
+    Revert,
+}
+
+/// <summary>A change of a volume's replication. It is made before the services change, and no rollback undoes it.</summary>
+/// <param name="Owner">The node with the data.</param>
+public sealed record ReplicaStep(string Volume, ReplicaChange Change, long Size, NodeTraits Owner, NodeTraits Standby)
+{
+    /// <summary>Whether it has data, which is copied while its services are stopped.</summary>
+    public bool HasData { get; init; }
+
+    private string SizeText => Size % (1 << 30) == 0 ? $"{Size >> 30}G" : $"{Size >> 20}M";
+
+    public override string ToString() => Change switch
+    {
+        ReplicaChange.Replicate => $"will be replicated from {Owner.Hostname} to {Standby.Hostname}, and reserves {SizeText} on each"
+            + (HasData ? ". Its services stop while its data is copied" : ""),
+        ReplicaChange.Grow => $"will grow to {SizeText} on {Owner.Hostname} and {Standby.Hostname}",
+        _ => $"will NO LONGER be replicated. Its services stop while its data is copied to a plain volume on {Owner.Hostname}",
+    };
+}
+
+/// <summary>Compares x-replicated with the cluster, and refuses what could not fail over.</summary>
+internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
+{
+    public List<ReplicaStep> Steps { get; } = [];
+
+    public List<Finding> Findings { get; } = [];
+
+    /// <summary>Whether only a replicated volume places the service after the deployment, so that it gets no pin.</summary>
+    public bool Places(WantedService service) => service.Data.Any(volume => IsWanted(volume, service));
+
+    public void Add(VolumePlacement placement)
+    {
+        foreach (var users in deployment.Services.SelectMany(service => service.Data, (service, volume) => (service, volume))
+            .GroupBy(use => use.volume, use => use.service))
+        {
+            var (volume, present) = (users.Key, cluster.Replications.GetValueOrDefault(users.Key));
+            var isWanted = users.Any(service => IsWanted(volume, service));
+            if (!isWanted && present is null)
+                continue;
+            if (isWanted && users.Select(service => Obstacle(volume, service)).FirstOrDefault(text => text is not null) is { } obstacle)
+                Refuse(volume, obstacle);
+            else if (placement.Volumes.Find(step => step.Name == volume) is { IsAbandoned: true })
+                Refuse(volume, $"{PlanOptions.AbandonOption} cannot be used for a replicated volume. For your choices: skep status");
+            else if (placement.NodeOf(users.First()) is { } owner && StepOf(volume, [.. users], owner, isWanted, placement) is { } step)
+                Add(step);
+        }
+    }
+
+    /// <summary>A release, and a project that only borrows the volume, leave it as it is.</summary>
+    private bool IsWanted(string volume, WantedService service) =>
+        deployment.Replicated is { } declared && service.Spec.Mounts().Any(mount =>
+            mount.Source == volume && mount.VolumeOptions?.Labels?.ContainsKey(DockerLabels.Stack) == true)
+            ? declared.ContainsKey(volume)
+            : cluster.Replications.ContainsKey(volume);
+
+    private static string? Obstacle(string volume, WantedService service) =>
+        service.Spec.IsPerNode() ? $"{service.Key} is a global service, which cannot use a replicated volume"
+        : service.Data.FirstOrDefault(other => other != volume) is { } other
+            ? $"{service.Key} also mounts {other}, which would hold it to one node. Keep all its data in {volume}, with subpaths"
+        : null;
+
+    private ReplicaStep? StepOf(string volume, List<WantedService> users, NodeTraits owner, bool isWanted, VolumePlacement placement)
+    {
+        var size = deployment.Replicated?.GetValueOrDefault(volume) ?? 0;
+        if (cluster.Replications.GetValueOrDefault(volume) is not { } present)
+        {
+            return ChooseStandby(volume, users, owner) is { } chosen
+                ? new(volume, ReplicaChange.Replicate, size, owner, NodeTraits.Of(chosen))
+                {
+                    HasData = placement.Volumes.Exists(step => step.Name == volume && step.State != VolumeState.New),
+                }
+                : null;
+        }
+        var step = new ReplicaStep(volume, ReplicaChange.Revert, size, owner, new(present.StandbyId, present.Standby)) { HasData = true };
+        if (!isWanted)
+            return step;
+        if (cluster.FindNode(present.StandbyId) is { } standby && users.Find(service => !service.Spec.Fits(standby)) is { } misfit)
+            Refuse(volume, $"the standby {present.Standby} does not meet the constraints of {misfit.Key}. Change them");
+        if (size == 0)
+            return null;
+        if (size < present.Size)
+            Refuse(volume, $"it cannot shrink. Deploy once without {ReplicaLabels.ComposeKey}, and then with the smaller size");
+        return present.IsChanging ? step with { Change = ReplicaChange.Replicate }
+            : size > present.Size || present.IsGrowing ? step with { Change = ReplicaChange.Grow }
+            : null;
+    }
+
+    private Node? ChooseStandby(string volume, List<WantedService> users, NodeTraits owner)
+    {
+        static string? SiteOf(Node? node) => node?.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel);
+        if (!cluster.HasSkepManagers || cluster.Nodes.Count(node => node.Spec.IsManager()) < ReplicaLabels.MinManagers)
+        {
+            Refuse(volume, $"a failover needs {ReplicaLabels.MinManagers} of Skep's managers, so that two outlive any server");
+            return null;
+        }
+        var chosen = cluster.Nodes
+            .Where(node => node.ID != owner.Id && ReplicaLabels.IsHost(node.Spec.Labels) && node.TakesTasks())
+            .Where(node => DockerLabels.NamespaceOf(node) is null && SiteOf(node) == SiteOf(cluster.FindNode(owner.Id)))
+            .Where(node => users.TrueForAll(service => service.Spec.Fits(node)))
+            .OrderBy(node => Steps.Count(step => step.Standby.Id == node.ID)
+                + cluster.VolumeRecords.Values.Count(record => record.NodeId == node.ID))
+            .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
+            .FirstOrDefault();
+        if (chosen is null)
+        {
+            Refuse(volume, $"it needs a second active host in the site of {owner.Hostname} that meets its services' constraints. "
+                + $"Set '{ReplicaLabels.FileKey}: true' for one in cluster.yaml, and run: skep apply");
+        }
+        return chosen;
+    }
+
+    private void Add(ReplicaStep step)
+    {
+        if (cluster.Namespace.Length > 0)
+            Refuse(step.Volume, "a namespace cannot have replicated volumes");
+        else if (cluster.Permit != Docker.Access.Permit.All)
+            Refuse(step.Volume, $"only an admin can add, grow or remove {ReplicaLabels.ComposeKey}. Let an admin deploy this change");
+        else if (cluster.FindNode(step.Owner.Id) is { Status.State: not NodeState.Ready })
+            Refuse(step.Volume, $"this change needs {step.Owner.Hostname}, which is not ready. See: skep status");
+        Steps.Add(step);
+    }
+
+    private void Refuse(string volume, string text) => Findings.Add(new(ReplicaLabels.ComposeKey, $"{volume}: {text}", IsRefusal: true));
+}

@@ -1,0 +1,125 @@
+using Skep.Docker;
+using Skep.Leader.Control;
+using Skep.Replication;
+using Skep.Wire;
+using Phase = Skep.Wire.ReplicatedVolume.Types.Phase;
+
+namespace Skep.Leader.Replicas;
+
+/// <summary>What admins ask of replicated volumes. A repeated request changes nothing.</summary>
+internal static class ReplicaControl
+{
+    public static ReplicatedVolume Replicate(Turn turn, ReplicateVolumeRequest request)
+    {
+        if (request.Size is < ReplicaLabels.MinSize or > ReplicaLabels.MaxSize)
+            throw Refusals.InvalidArgument("a replicated volume's size must be from 64M to 1T");
+        return turn.State.Replicas.ByName(request.Name) is null ? Create(turn, request)
+            : Grow(turn, Find(turn, request.Name), request.Size);
+    }
+
+    public static ReplicatedVolume Unreplicate(Turn turn, UnreplicateVolumeRequest request)
+    {
+        if (turn.State.Replicas.ByName(request.Name) is not { } volume)
+            return new();
+        if (!request.Force && Find(turn, request.Name).Phase == Phase.Emptying)
+            return volume;
+        var next = volume.NextEpoch();
+        next.Phase = volume.HasData && !request.Force ? Phase.Emptying : Phase.Removed;
+        next.IsAbandoned = request.Force;
+        next.Epoch = Math.Max(next.Epoch, next.RestoredAt);
+        next.RestoredAt = 0;
+        return Put(turn, next);
+    }
+
+    public static ReplicatedVolume Move(Turn turn, MoveReplicaRequest request)
+    {
+        var volume = request.Force ? turn.State.Replicas.ByName(request.Name) : Find(turn, request.Name);
+        if (volume is not { HasData: true })
+            throw Refusals.FailedPrecondition($"the volume {request.Name} is not replicated, or is being converted");
+        if (request.Force)
+            return Force(turn, volume, request.NodeId);
+        if (request.NodeId == volume.Owner.NodeId)
+            return volume;
+        if (request.NodeId != volume.Standby.NodeId)
+            throw Refusals.FailedPrecondition($"{volume.Name} is replicated, so it can move only to its standby {volume.Standby.Hostname}");
+        return ReplicaHosts.CanTakeOver(turn.State, volume) && Arbiter.HandOver(volume.Pairing) is { } moved
+            ? Put(turn, volume.With(moved))
+            : throw Refusals.FailedPrecondition($"{volume.Standby.Hostname} is not in sync, or takes no tasks. See: skep status");
+    }
+
+    public static ReplicatedVolume Put(Turn turn, ReplicatedVolume volume)
+    {
+        turn.Emit(new Mutation { PutReplicatedVolume = volume });
+        return volume;
+    }
+
+    private static ReplicatedVolume Find(Turn turn, string name) => turn.State.Replicas.ByName(name) switch
+    {
+        { RestoredAt: not 0 } => throw Refusals.FailedPrecondition(
+            $"the hosts of {name} have not answered since the cluster was restored. See: skep status"),
+        var volume => volume ?? throw Refusals.NotFound("replicated volume", name),
+    };
+
+    private static ReplicatedVolume Create(Turn turn, ReplicateVolumeRequest request)
+    {
+        var state = turn.State;
+        if (!RecordLabels.IsPlainName(request.Name) || !VolumeRecord.AppliesTo(request.Name, null, null, null)
+            || FullName.OwnerOfVolume(request.Name) is not null || SavedFolder.Parse(request.Name) is not null)
+            throw Refusals.InvalidArgument("only a plain named volume outside the namespaces can be replicated");
+        if (state.Managers.Values.Count(manager => manager.IsMember) < ReplicaLabels.MinManagers)
+            throw Refusals.FailedPrecondition($"a replicated volume needs {ReplicaLabels.MinManagers} managers");
+        var (owner, standby) = (state.Nodes.GetValueOrDefault(request.OwnerId), state.Nodes.GetValueOrDefault(request.StandbyId));
+        if (owner is null || standby is null || !ReplicaHosts.IsHost(owner) || !ReplicaHosts.CanPair(owner, standby))
+            throw Refusals.FailedPrecondition($"replication needs two ready hosts in one site with '{ReplicaLabels.FileKey}: true'");
+        if (ReplicaRecords.Find(state, request.Name) is { } record && (record.NodeId != owner.Id || record.BlocksTasks))
+            throw Refusals.FailedPrecondition($"{request.Name} is not on that node, is being copied, or may be an old copy");
+        if (Enumerable.Range(0, ReplicaLabels.MaxVolumes).Except(state.Replicas.Values.Select(other => other.Slot)).ToList()
+            is not [var slot, ..])
+            throw Refusals.FailedPrecondition($"the cluster has reached its limit of {ReplicaLabels.MaxVolumes} replicated volumes");
+        return Put(turn, new()
+        {
+            Id = turn.Ids.NextId(),
+            Name = request.Name,
+            Size = request.Size,
+            FilesystemSize = request.Size,
+            Slot = slot,
+            Owner = ReplicaHosts.ReplicaOn(owner),
+            Standby = ReplicaHosts.ReplicaOn(standby),
+            Epoch = 1,
+            Formed = 1,
+            Secret = turn.Ids.NextId(),
+        });
+    }
+
+    private static ReplicatedVolume Grow(Turn turn, ReplicatedVolume volume, long size)
+    {
+        if (volume.Phase == Phase.Emptying || (size != volume.Size && volume.Phase != Phase.InUse))
+            throw Refusals.FailedPrecondition($"{volume.Name} is being converted. Try again when that has ended, or deploy without "
+                + $"{ReplicaLabels.ComposeKey} to cancel it");
+        if (size < volume.Size)
+            throw Refusals.FailedPrecondition($"the replicated volume {volume.Name} cannot shrink");
+        return size == volume.Size ? volume : Put(turn, new(volume.NextEpoch()) { Size = size });
+    }
+
+    /// <summary>The copies become a new pair, so the other host sets its copy aside instead of having it overwritten.</summary>
+    private static ReplicatedVolume Force(Turn turn, ReplicatedVolume volume, string nodeId)
+    {
+        if (volume.IsForced && volume.Owner.NodeId == nodeId)
+            return volume;
+        var node = turn.State.Nodes.GetValueOrDefault(nodeId) ?? throw Refusals.NotFound("node", nodeId);
+        // A host that has rejoined has a new node ID.
+        var chosen = volume.ReplicaOn(nodeId)
+            ?? Array.Find([volume.Owner, volume.Standby], replica => replica.Hostname == node.Description?.Hostname);
+        if (chosen is null || !ReplicaHosts.IsHost(node))
+            throw Refusals.FailedPrecondition($"only {volume.Owner.Hostname} and {volume.Standby.Hostname} have a copy of {volume.Name}");
+        if (chosen.Status.Disk is ReplicaStatus.Types.Disk.Inconsistent or ReplicaStatus.Types.Disk.Failed || chosen.Status.Size == 0)
+            throw Refusals.FailedPrecondition($"the copy of {volume.Name} on {chosen.Hostname} is incomplete, so it cannot be used");
+        if (volume is { RestoredAt: 0, Owner.Status.IsServing: true } && ReplicaHosts.IsReady(turn.State, volume.Owner))
+            throw Refusals.FailedPrecondition($"{volume.Owner.Hostname} serves {volume.Name}. To change that: skep volume move");
+        var other = ReferenceEquals(chosen, volume.Owner) ? volume.Standby : volume.Owner;
+        var epoch = Math.Max(volume.Epoch + 1, volume.RestoredAt);
+        var next = volume.With(new(nodeId, other.NodeId, PairState.Single, epoch, epoch), ReplicaHosts.ReplicaOn(node));
+        (next.IsForced, next.Secret, next.Owner.Status.IsServing) = (true, turn.Ids.NextId(), false);
+        return Put(turn, next);
+    }
+}

@@ -1,0 +1,119 @@
+using Skep.Docker;
+using Skep.Docker.Access;
+using Skep.Planning;
+using Skep.Planning.Nodes;
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+using Xunit;
+
+namespace Skep.UnitTests.Planning;
+
+/// <summary>What x-replicated changes in a plan, and when it is refused.</summary>
+public sealed class ReplicaPlanTests : PlanFixture
+{
+    private const long GiB = 1L << 30;
+
+    private static readonly WantedService s_plain = Wanted("db", "data");
+    private static readonly WantedService s_db = Placed(s_plain, ReplicaLabels.OnHosts);
+
+    private readonly Dictionary<string, ReplicationStatus> _replications = [];
+
+    public ReplicaPlanTests()
+    {
+        foreach (var node in Nodes.Take(2))
+            (node.Spec.Labels![ReplicaLabels.Host], node.Spec.Labels[ReplicaLabels.Address]) = ("true", "198.18.0.1");
+        Nodes[0].Spec.Role = SwarmRole.Manager;
+    }
+
+    [Fact]
+    public void An_existing_volume_is_converted_where_it_is_and_its_service_loses_the_pin()
+    {
+        Deploy(s_plain);
+        var plan = PlanOf(GiB, s_db);
+        Assert.Equal("will be replicated from w1 to w2, and reserves 1G on each. Its services stop while its data is copied",
+            $"{Assert.Single(plan.Replicas)}");
+        Assert.Equal([ReplicaLabels.OnHosts], plan.Services[0].Spec.Constraints());
+        Assert.Empty(plan.Refusals);
+    }
+
+    [Theory]
+    [InlineData("two managers", "needs 3 of Skep's managers")]
+    [InlineData("one host", "needs a second active host")]
+    [InlineData("two sites", "needs a second active host")]
+    [InlineData("constraint", "needs a second active host")]
+    [InlineData("another volume", "db also mounts logs")]
+    [InlineData("global", "db is a global service")]
+    public void What_could_not_fail_over_is_refused(string cause, string reason)
+    {
+        var service = s_db;
+        switch (cause)
+        {
+            case "two managers": Nodes[0].Spec.Role = SwarmRole.Worker; break;
+            case "one host": Nodes[1].Spec.Labels!.Clear(); break;
+            case "two sites": Nodes[1].Spec.Labels!["site"] = "ams"; break;
+            case "constraint": service = Placed(s_plain, "node.hostname==w1"); break;
+            case "another volume": service = Wanted("db", "data", "logs"); break;
+            default: service = With(s_db, spec => spec.Mode = new() { Global = new() }); break;
+        }
+        Assert.Contains(reason, Refusal(PlanOf(GiB, service)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void After_a_failover_nothing_is_left_to_do()
+    {
+        Replicate();
+        Records["data"] = Records["data"] with { NodeId = "n2", Hostname = "w2" };
+        _replications["data"] = new(ReplicationState.Single, GiB, "n1", "w1");
+        (Nodes[0].Status.State, Tasks[0].NodeID) = (NodeState.Down, "n2");
+        Assert.True(PlanOf(GiB, s_db) is { IsEmpty: true, HasRecords: false, Findings: [], VolumesToSearch: [] });
+    }
+
+    [Fact]
+    public void A_deployer_keeps_it_and_only_an_admin_grows_or_reverts_it()
+    {
+        Replicate();
+        var deployer = Permit.Parse("deployer:shop");
+        Assert.DoesNotContain(PlanOf(GiB, WithVariable(s_db, "2"), deployer).Refusals,
+            finding => finding.Place == ReplicaLabels.ComposeKey);
+        foreach (var (size, change) in new[] { (2 * GiB, ReplicaChange.Grow), (0, ReplicaChange.Revert) })
+        {
+            Assert.Equal(change, Assert.Single(PlanOf(size, s_db).Replicas).Change);
+            Assert.Contains("only an admin", Refusal(PlanOf(size, s_db, deployer)), StringComparison.Ordinal);
+        }
+        Assert.Contains("cannot shrink", Refusal(PlanOf(GiB / 2, s_db)), StringComparison.Ordinal);
+        Assert.Equal(["node.id==n1"], PlanOf(0, s_plain).Services[0].Spec.Constraints());
+    }
+
+    [Fact]
+    public void A_rollback_and_a_project_that_borrows_the_volume_leave_it_replicated()
+    {
+        Deploy(s_plain);
+        Replicate();
+        var rollback = Planner.Plan(Releases[0].Content! with { Replicated = null }, Facts(null), new() { Restores = Releases[0] });
+        var borrowed = PlanOf(0, With(s_plain, spec => spec.TaskTemplate.ContainerSpec!.Mounts![0].VolumeOptions = null));
+        Assert.All([rollback, borrowed], plan => Assert.True(plan is { Replicas: [] } && plan.Services[0].Spec.Constraints() is []));
+    }
+
+    [Fact]
+    public void Its_owner_can_be_drained_but_not_removed()
+    {
+        Replicate();
+        var assessment = new NodeAssessment(new(Nodes, Services, Tasks) { Records = Records });
+        Assert.True(NodeCost.Of(Nodes[0], NodeAction.Drain, assessment) is { AtRisk: [] } drain && !drain.WaitingServices.Any());
+        var refusal = NodeCost.Refusal([NodeCost.Of(Nodes[0], NodeAction.Remove, assessment)], Abandoned);
+        Assert.Contains("data is replicated. First move it to its standby: skep volume move data NODE", refusal!.Value.Details);
+    }
+
+    private void Replicate()
+    {
+        Apply(PlanOf(GiB, s_db));
+        Records["data"] = Records["data"] with { IsReplicated = true, FirstStart = FirstStart.Passed };
+        _replications["data"] = new(ReplicationState.InSync, GiB, "n2", "w2");
+    }
+
+    private ClusterFacts Facts(Permit? permit) => Cluster with { Replications = _replications, Permit = permit ?? Permit.All };
+
+    /// <param name="size">0 for a file without x-replicated.</param>
+    private DeployPlan PlanOf(long size, WantedService service, Permit? permit = null) => Planner.Plan(
+        Project(service) with { Replicated = size > 0 ? new() { ["data"] = size } : new Dictionary<string, long>() }, Facts(permit), new());
+}
