@@ -27,6 +27,9 @@ public sealed class ClusterMaker(
     /// <summary>How long a host may take to fetch packages. It may have to wait for its own updates first.</summary>
     private static readonly TimeSpan PackagesLimit = TimeSpan.FromMinutes(20);
 
+    /// <summary>The leader can report a manager as unreachable for this long after its restart.</summary>
+    private static readonly TimeSpan ReachabilityLag = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan FirstNews = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LaterNews = TimeSpan.FromMinutes(1);
 
@@ -57,6 +60,8 @@ public sealed class ClusterMaker(
     private readonly AsyncLock _dataTurn = new();
     private volatile bool _isStopped;
     private bool _hasSeenAll;
+    /// <summary>When the last change that concerns the quorum has ended.</summary>
+    private long? _quorumChanged;
     private ManagerLink? _managers;
 
     /// <summary>The hosts on which a change failed, with the reasons.</summary>
@@ -206,7 +211,7 @@ public sealed class ClusterMaker(
                         "is no longer in cluster.yaml; it stays in the cluster until all listed hosts have joined");
                 return seen.Nodes;
             }
-            if (changes.Count == 0)
+            if (changes.Count == 0 || WaitsForManagers(changes, seen))
             {
                 await _poller.NextAsync(cancellation);
                 continue;
@@ -214,6 +219,10 @@ public sealed class ClusterMaker(
             await MakeAsync([.. changes.TakeWhile(change => change.Phase == changes[0].Phase)], seen, cancellation);
         }
     }
+
+    private bool WaitsForManagers(List<HostChange> changes, Observation seen) =>
+        _quorumChanged is { } changed && clock.GetElapsedTime(changed) < ReachabilityLag
+        && changes.Exists(change => change.Phase == changes[0].Phase && ClusterPlan.Danger(spec, change, seen.Nodes) is not null);
 
     private bool ConcernsAll(HostChange change) => change switch
     {
@@ -322,6 +331,8 @@ public sealed class ClusterMaker(
             return hasWaitingData ? _dataTurn.RunAsync(ChangeAsync) : ChangeAsync();
         }, cancellation);
         Times[phase] = Times.GetValueOrDefault(phase) + clock.GetElapsedTime(began);
+        if (changes[0].IsAlone)
+            _quorumChanged = clock.GetTimestamp();
         foreach (var change in changes)
         {
             var key = (change.Host.Target, change.GetType(), change.Goal);

@@ -72,7 +72,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.RemoveReplicaAgent => RunAsync(change, HostScript.RemoveReplicaAgent, [], cancellation),
         HostChange.CertifySkepd certify => CertifySkepdAsync(change.Host, certify.File, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
-        HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
+        HostChange.Configure => ConfigureAsync(change, facts!, cancellation),
         HostChange.Init init => InitAsync(change.Host, facts!, init.Mtu, cancellation),
         HostChange.Join => JoinAsync(change.Host, spec.ManagerSocket, HostRole.Manager, facts!, managers!, managerAddresses, cancellation),
         HostChange.RejoinEngine => RejoinEngineAsync(change, facts!, managers!, cancellation),
@@ -162,11 +162,18 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         return ssh.SendAsync(host.Target, HostScript.ConfigureSkepd, arguments, ClusterPlan.SettingsText(settings), cancellation);
     }
 
-    private async Task ConfigureAsync(HostChange change, HostFacts facts, ManagerLink? managers, CancellationToken cancellation)
+    private async Task ConfigureAsync(HostChange change, HostFacts facts, CancellationToken cancellation)
     {
         await SendSettingsAsync(change.Host, facts, [], cancellation);
         if (change.Phase == Phase.Manager)
-            await ManagersWorkAsync(clock, managers!, cancellation);
+            await WaitForRestartedManagerAsync(change.Host.Target, cancellation);
+    }
+
+    /// <summary>The others list a manager as reachable for some seconds after it has stopped, so only its own answer counts.</summary>
+    private async Task WaitForRestartedManagerAsync(SshTarget host, CancellationToken cancellation)
+    {
+        using var manager = new ManagerLink(ssh.Connect(host, spec.ManagerSocket), host);
+        await ManagersWorkAsync(clock, manager, cancellation);
     }
 
     /// <summary>All hosts, whose networks a new cluster's address pool avoids.</summary>
@@ -248,12 +255,12 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         // The host's file may still have the receivers.
         if (upgrade.IsBack && AlertSettings.IsOlder(upgrade.To)
             && ClusterPlan.SettingsFor(spec, facts) is { } settings && !ClusterPlan.HasSettings(facts, settings))
-            await ConfigureAsync(upgrade, facts, managers, cancellation);
+            await ConfigureAsync(upgrade, facts, cancellation);
         if (spec.Between is null)
             await InstallSkepdAsync(upgrade.Host.Target, facts, cancellation);
         else
             await Drain!.MaintainAsync(upgrade.Node.Id, () => UpgradeBetweenAsync(upgrade, facts, managers, spec.Between, cancellation), cancellation);
-        await ManagersWorkAsync(clock, managers, cancellation);
+        await WaitForRestartedManagerAsync(upgrade.Host.Target, cancellation);
     }
 
     /// <summary>The upgrade of a machine that will be off for a while: the others must not count on this manager meanwhile.</summary>

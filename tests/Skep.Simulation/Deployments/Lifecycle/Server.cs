@@ -30,6 +30,9 @@ internal sealed class Server(SimulatedHost host, int number)
     /// <summary>Whether skepd answers after a restart, but the other managers do not reach it yet.</summary>
     public bool IsCatchingUp { get; set; }
 
+    /// <summary>Whether the leader lists it as reachable, while that may be outdated; otherwise null.</summary>
+    public bool? LastReachability { get; set; }
+
     /// <summary>Whether skepd has a part in the cluster, as a manager or as one that stands by.</summary>
     public bool HasSkepdState { get; set; }
 

@@ -102,11 +102,12 @@ internal sealed class ServerApi(Datacenter datacenter, Server server, bool isSke
     private void AddRole(JsonNode node)
     {
         var id = (string)node["ID"]!;
+        var isReachable = datacenter.ServerOf(id)?.LastReachability ?? datacenter.IsReachable(id);
         node["Spec"]!["Role"] = datacenter.IsWantedAsManager(id) ? "manager" : "worker";
         node["ManagerStatus"] = !datacenter.IsVoter(id) ? null : new JsonObject
         {
             ["Leader"] = datacenter.Leader == id,
-            ["Reachability"] = datacenter.IsReachable(id) || mutant is LifecycleMutant.HidesUnreachable ? "reachable" : "unreachable",
+            ["Reachability"] = isReachable || mutant is LifecycleMutant.HidesUnreachable ? "reachable" : "unreachable",
         };
     }
 

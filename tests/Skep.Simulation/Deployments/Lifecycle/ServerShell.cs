@@ -155,9 +155,22 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
     {
         datacenter.Disrupt(server, "restarts skepd", isForGood: false, () => server.IsSkepdDown = true);
         server.Skepd = version;
+        Cluster.Loop.Start(ReportReachabilityLateAsync);
         await Cluster.Loop.Delay(Cluster.Between(0.5, 4));
         (server.IsSkepdDown, server.IsCatchingUp) = (false, server.HasSkepdState);
         Cluster.Loop.After(Cluster.Between(0, 6), () => server.IsCatchingUp = false);
+    }
+
+    /// <summary>The leader notices a restart after three seconds, and needs time to commit each change.</summary>
+    private async Task ReportReachabilityLateAsync()
+    {
+        server.LastReachability = true;
+        await Cluster.Loop.Delay(TimeSpan.FromSeconds(3));
+        var isBack = datacenter.IsReachable(server.Host.NodeId);
+        await Cluster.Loop.Delay(Cluster.Between(0, 2));
+        server.LastReachability = isBack;
+        await Cluster.Loop.Delay(Cluster.Between(0, 2));
+        server.LastReachability = null;
     }
 
     private async Task RestoreAsync(string kind)
