@@ -61,12 +61,23 @@ internal sealed class TaskDirectory(DockerApi api, TimeProvider time)
         (await api.Nodes.ListAsync(CancellationToken.None, Filter.NodeLabel(AffinityRule.SiteLabel)))
             .ToDictionary(node => node.ID, node => node.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel) ?? "");
 
-    private async Task<List<RunningTask>> ReadTasksAsync(string serviceId) =>
-    [
-        .. from task in await api.Tasks.ListAsync(CancellationToken.None, Filter.Service(serviceId), Filter.DesiredRunning)
-           let addresses = (task.NetworksAttachments ?? []).SelectMany(network => network.Addresses ?? []).Select(address => address.Split('/')[0])
-           select new RunningTask(task.ID, task.NodeID, [.. addresses], task.Status.State == TaskState.Running),
-    ];
+    private async Task<List<RunningTask>> ReadTasksAsync(string serviceId)
+    {
+        try
+        {
+            return
+            [
+                .. from task in await api.Tasks.ListAsync(CancellationToken.None, Filter.Service(serviceId), Filter.DesiredRunning)
+                   let addresses = (task.NetworksAttachments ?? []).SelectMany(network => network.Addresses ?? [])
+                       .Select(address => address.Split('/')[0])
+                   select new RunningTask(task.ID, task.NodeID, [.. addresses], task.Status.State == TaskState.Running),
+            ];
+        }
+        catch (DockerException e) when (e.IsNotFound)
+        {
+            return []; // requests outlast a removed service
+        }
+    }
 
     private sealed class Cached<T>
     {

@@ -62,18 +62,19 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
                 List<ProbedEdge>? edges = null;
                 if (roundAt is not { } last || time.GetElapsedTime(last) >= s_round)
                 {
-                    roundAt = time.GetTimestamp();
+                    var began = time.GetTimestamp();
                     edges = await CheckEdgesAsync(cancellation);
                     await Task.WhenAll(ProbeDueAsync(edges, cancellation), Ports.ProbeAsync(_links.SoundOf(edges)), FindFailingTasksAsync());
                     _tasks.Keep(Ports.Targets.Select(target => target.Service));
                     await _store.WriteAsync(_requests.Traffic, isUrgent: _failingRequests.Count > 0, time.GetUtcNow(), cancellation);
+                    roundAt = began;
                 }
                 await Answers.SampleAsync(edges);
                 await _store.WriteAsync(Results(), time.GetUtcNow(), cancellation);
             }
             catch (CommandException)
             {
-                // The stored results grow old, which shows.
+                // Nothing is stored until a whole round succeeds, so the results grow old, which shows.
                 await Task.Delay(4 * s_tick, time, cancellation);
             }
         }
