@@ -15,11 +15,14 @@ internal static class ExpelCommand
         "the backup key and the storage's credentials: write a new key file, then run "
         + "skep volume enable-backups --to NEW_STORAGE --key-file FILE";
 
+    private const string HelperKeys = "These end with the command that has created them.";
+
     /// <summary>Users must not edit these secrets, so each has a command instead.</summary>
     private static readonly (string Prefix, string Advice)[] s_ownSecrets =
     [
         ("skep-backup_", BackupAdvice),
-        ("skep-volumes_", BackupAdvice),
+        ("skep-volumes_backup-", BackupAdvice),
+        ("skep-volumes_", HelperKeys),
         (Wire.FollowedRepository.Prefix, "the tokens and keys for GitOps: repeat skep deploy --follow with new ones"),
         ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force. "
             + "The proxy's internal CA is not rotated, so remove its root from your clients"),
@@ -93,7 +96,7 @@ internal static class ExpelCommand
             Array.Find(s_ownSecrets, own => name.StartsWith(own.Prefix, StringComparison.Ordinal)).Advice ?? "");
         if (byAdvice[""].ToList() is [_, ..] names)
             yield return $"  the contents of secrets: {Amounts.Shorten(names, MaxNames)}. See: docker secret ls";
-        foreach (var own in byAdvice.Where(group => group.Key.Length > 0))
+        foreach (var own in byAdvice.Where(group => group.Key is not ("" or HelperKeys)))
             yield return $"  {own.Key}";
         yield return "  credentials in the environment and configs of services, and in backups stored on a manager";
         yield return "The keys of encrypted overlay networks rotate automatically within 36 hours.";

@@ -87,6 +87,13 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
         });
     }
 
+    /// <summary>Removes addresses from the context, unless it has no others.</summary>
+    public void Forget(IEnumerable<string> addresses)
+    {
+        if (Managers().Except(addresses).ToList() is [_, ..] others)
+            Lead(others);
+    }
+
     /// <summary>Notes in the context where the cluster's files are on this machine. A null path stays as it is.</summary>
     public void Remember(string? clusterFile, string? packages) => EditContext(file =>
     {

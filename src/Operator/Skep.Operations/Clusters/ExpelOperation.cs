@@ -1,4 +1,5 @@
 using Skep.Client;
+using Skep.Hosts.Access;
 using Skep.Planning.Nodes;
 
 namespace Skep.Operations.Clusters;
@@ -19,6 +20,9 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_demotionTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The nodes of the expelled manager are not ready until they have reconnected.</summary>
+    private static readonly TimeSpan s_reconnectTime = TimeSpan.FromSeconds(30);
 
     /// <summary>A node that is down for longer only delays the rotation.</summary>
     private static readonly TimeSpan s_rotationTimeout = TimeSpan.FromMinutes(3);
@@ -49,9 +53,24 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
 
     public async Task<ExpelResult> RunAsync(CancellationToken cancellation)
     {
-        var host = name is null ? null : Hosts.NodeFacts.From(await FindAsync(name, cancellation)).Host;
+        var target = name is null ? null : Hosts.NodeFacts.From(await FindAsync(name, cancellation)).Host;
+        var host = target is null ? null : SshTarget.Parse(target);
         if (name is not null)
             await RemoveAsync(name, cancellation);
+        try
+        {
+            return await RotateAsync(cancellation) with { Host = host };
+        }
+        finally
+        {
+            // Later commands must not fail over to it. This comes last, because a failover writes the context too.
+            if (host is not null)
+                api.Endpoint?.Forget([$"ssh://{host}", ContextFile.AddressOf(host.Host)]);
+        }
+    }
+
+    private async Task<ExpelResult> RotateAsync(CancellationToken cancellation)
+    {
         var cluster = await api.Swarm.GetAsync(cancellation);
         var isLocked = cluster.Spec.EncryptionConfig.AutoLockManagers;
         foreach (var effect in await EffectsOnTokensAsync(cancellation))
@@ -68,7 +87,6 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
         return new(isLocked, isRotated, [.. secrets.Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal)])
         {
             ClusterId = cluster.ID,
-            Host = host is null ? null : SshTarget.Parse(host),
         };
     }
 
@@ -124,7 +142,8 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
             var next = cluster.TLSInfo.CertIssuerPublicKey ?? [];
             var nodes = await api.Nodes.ListAsync(cancellation);
             var waiting = nodes.Where(node => !next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? [])).ToList();
-            var down = waiting.Where(node => node.Status.State != Docker.NodeState.Ready).Select(node => node.Description.Hostname);
+            var down = waiting.Where(node => node.Status.State != Docker.NodeState.Ready && poller.Elapsed > s_reconnectTime)
+                .Select(node => node.Description.Hostname);
             var line = $"rotating the root CA: {nodes.Count - waiting.Count} of {nodes.Count} nodes have a new certificate"
                 + (down.ToList() is [_, ..] names ? $". Start these, or remove them with docker node rm: {Amounts.Shorten(names)}" : "");
             if (line != reported)

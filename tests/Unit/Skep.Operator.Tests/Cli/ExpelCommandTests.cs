@@ -14,4 +14,8 @@ public sealed class ExpelCommandTests
         Assert.Single(lines, line => line.Contains("skep edge certificate order", StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains("--follow", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void The_key_of_a_short_lived_helper_needs_no_advice() =>
+        Assert.Equal(ExpelCommand.Advice([]), ExpelCommand.Advice(["skep-volumes_helper-1"]));
 }

@@ -66,6 +66,18 @@ public sealed class DockerEndpointTests : IDisposable
     }
 
     [Fact]
+    public void A_context_forgets_a_manager_unless_it_is_the_last_one()
+    {
+        Context("prod", "ssh://root@m1");
+        _environment["DOCKER_CONTEXT"] = "prod";
+        Find().Lead(["ssh://root@m1", "ssh://root@m2"]);
+        Find().Forget(["ssh://root@m1", "tcp://m1:2376"]);
+        Assert.Equal(["ssh://root@m2"], Find().Managers());
+        Find().Forget(["ssh://root@m2"]);
+        Assert.Equal(["ssh://root@m2"], Find().Managers());
+    }
+
+    [Fact]
     public void A_context_that_does_not_exist_is_named()
     {
         _environment["DOCKER_CONTEXT"] = "gone";
