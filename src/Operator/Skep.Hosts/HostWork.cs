@@ -216,8 +216,9 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private async Task RejoinEngineAsync(HostChange change, HostFacts facts, ManagerLink managers, CancellationToken cancellation)
     {
         await ssh.RunAsync(change.Host.Target, "systemctl restart skepd", cancellation: cancellation);
+        // If skepd was about to leave too, the next plan joins the host.
         await HostLoop.UntilAsync(clock, "timed out waiting for the engine to join. See: journalctl -u skepd", async () =>
-            (await managers.NodesAsync(cancellation)).Any(node =>
+            !await StandsByAsync(change.Host, cancellation) || (await managers.NodesAsync(cancellation)).Any(node =>
                 node is { IsReady: true, Reachability: "reachable" } && node.Hostname == facts.Hostname && node.Id != facts.Skepd.NodeId),
             cancellation);
     }
