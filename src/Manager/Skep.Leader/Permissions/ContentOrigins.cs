@@ -24,7 +24,7 @@ public static class ContentOrigins
             added = [.. added.Except(UnprovenOf(before, present))];
         if (added.Count == 0)
             return null;
-        var (service, reasons) = (wanted.Annotations.Name, string.Join("; ", added.Select(one => one.Reason).Distinct()));
+        var service = wanted.Annotations.Name;
         if (added.Find(one => one.Record is null) is { } file)
         {
             return $"{service} {file.Reason}. As an admin, deploy a Compose file that has its content, "
@@ -37,8 +37,11 @@ public static class ContentOrigins
             where user.Annotations.Name != service && Control.Names.Sees(wanted.Annotations, user.Annotations)
             select user.Annotations.Name).Distinct().Order(StringComparer.Ordinal).ToList();
         var configs = added.Select(one => WriterRecords.ConfigOf(after.State, one.Record!, wanted)).Distinct();
-        return $"{service} {reasons}. As an admin, delete what you do not trust"
-            + (users.Count > 0 ? $", and check the other services with these volumes ({string.Join(", ", users)})" : "")
+        var reasons = added.GroupBy(one => one.Has, one => one.Objection)
+            .Select(same => $"has {same.Key}, {string.Join(", ", same.Distinct())}");
+        return $"{service} {string.Join("; ", reasons)}. As an admin, delete what you do not trust"
+            + (users.Count == 0 ? "" : $", and check the other services with these volumes ({string.Join(", ", users)}). "
+                + "Only admins can change a service that writes to a volume of one with host access")
             + $". Then accept the rest: docker config rm {string.Join(' ', configs)}";
     }
 
@@ -88,7 +91,7 @@ public static class ContentOrigins
                 : inputs.Key.Project.Length > 0 ? "a deployer"
                 : "an operator"
             from input in inputs
-            select new Unproven($"has host access, and {input.What} was written by {who}", input.Key, input.Record);
+            select new Unproven("host access", $"and {input.What} was written by {who}", input.Key, input.Record);
         var project = FullName.Short(spec.Annotations.Label(DockerLabels.Stack) ?? "");
         var taken =
             from use in project.Contains('_', StringComparison.Ordinal) ? WriterRecords.Of(state, spec) : []
@@ -96,7 +99,7 @@ public static class ContentOrigins
             where use.Record.Project is { } other && project.StartsWith($"{other}_", StringComparison.Ordinal)
                 && use.Name.StartsWith($"{project}_", StringComparison.Ordinal)
             select new Unproven(
-                $"has {NounOf(use.Record, spec)}, which the deployer of {use.Record.Project} has used as its own", use.Name, use.Record);
+                NounOf(use.Record, spec), $"which the deployer of {use.Record.Project} has used as its own", use.Name, use.Record);
         return [.. fed, .. taken];
     }
 
@@ -157,5 +160,8 @@ public static class ContentOrigins
 
     /// <param name="Key">Tells apart two with the same reason, such as two versions of a shipped folder.</param>
     /// <param name="Record">Null for a config or secret, which has its own mark.</param>
-    private sealed record Unproven(string Reason, string Key, WriterRecord? Record);
+    private sealed record Unproven(string Has, string Objection, string Key, WriterRecord? Record)
+    {
+        public string Reason => $"has {Has}, {Objection}";
+    }
 }
