@@ -10,7 +10,10 @@ public static partial class ClusterFile
 
     private static Dictionary<string, string> SettingsOf(YamlNode node, Reader reader) =>
         reader.Mapping(node, "settings").ToDictionary(setting => setting.Key, setting =>
-            setting.Key == AlertSettings.Receivers ? ReceiversOf(setting.Value, reader).ToJsonString() : reader.Text(setting.Value));
+            setting.Key == AlertSettings.Receivers ? ReceiversOf(setting.Value, reader).ToJsonString()
+            : setting.Value is YamlMappingNode
+                ? throw reader.Wrong(setting.Value, $"the setting '{setting.Key}' cannot have keys. Only '{AlertSettings.Receivers}' has")
+            : reader.Text(setting.Value));
 
     private static JsonObject ReceiversOf(YamlNode node, Reader reader)
     {

@@ -13,8 +13,9 @@ public sealed class Receiver(Subscription subscription, Uri url, HttpClient clie
     public Subscription Subscription => subscription;
 
     /// <summary>After a redirect, .NET would repeat the POST as a GET without a body, which a login page answers with 200.</summary>
+    /// <remarks>No connection is reused, because small servers close theirs without saying so.</remarks>
     public static HttpClient CreateClient() =>
-        new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, PooledConnectionLifetime = TimeSpan.FromMinutes(10) })
+        new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, PooledConnectionLifetime = TimeSpan.Zero })
         {
             Timeout = TimeSpan.FromSeconds(10),
         };

@@ -24,6 +24,12 @@ public sealed class ReceiverSettingsTests
         Assert.Equal($"cluster.yaml:5: {error}", Assert.Throws<CommandException>(() => Parse(receiver)).Message);
 
     [Fact]
+    public void A_misspelled_key_is_named() => Assert.Equal(
+        "cluster.yaml:2: the setting 'recievers' cannot have keys. Only 'receivers' has",
+        Assert.Throws<CommandException>(() =>
+            ClusterFile.Parse("hosts: [root@h1]\nsettings: {recievers: {pager: {url: x}}}", "cluster.yaml", _ => null)).Message);
+
+    [Fact]
     public void A_skepd_of_0_4_gets_the_receivers_only_after_its_upgrade()
     {
         var (spec, old) = (Parse(Pager) with { SkepVersion = "0.5.0" }, new HostFacts { SkepVersion = "0.4.0" });
