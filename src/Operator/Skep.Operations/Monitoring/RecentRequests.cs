@@ -11,6 +11,9 @@ internal static class RecentRequests
 
     private static readonly TimeSpan s_window = TimeSpan.FromMinutes(2);
 
+    /// <summary>A request is recorded when it is answered, which is after its effect.</summary>
+    private static readonly TimeSpan s_recording = TimeSpan.FromSeconds(2);
+
     public static async Task<IReadOnlyList<Problem>> AddToAsync(DockerApi api, IReadOnlyList<Problem> problems,
         CancellationToken cancellation) =>
         await Task.WhenAll(problems.Select(async (problem, index) =>
@@ -19,7 +22,7 @@ internal static class RecentRequests
                 return problem;
             try
             {
-                var query = new HistoryQuery { Kind = HistoryQuery.Requests, Since = since - s_window, Until = since };
+                var query = new HistoryQuery { Kind = HistoryQuery.Requests, Since = since - s_window, Until = since + s_recording };
                 var entries = await api.ReadAsync(query.ToPath(), HistoryJson.Default.IReadOnlyListHistoryEntry, cancellation);
                 var projects = problem.Place.Step is PathStep.Link or PathStep.Engine or PathStep.Overlay ? [] : problem.Applications;
                 var lines = entries.Where(entry => entry.Kind is "node" or "swarm" || entry.Name == problem.Subject.Name
