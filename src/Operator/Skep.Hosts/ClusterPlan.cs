@@ -295,7 +295,8 @@ public static class ClusterPlan
                 Stops = WrapperPlan.StoppedBy(labels, facts, seen),
             };
         }
-        if (node.Role != host.Role)
+        // An interrupted demotion has changed the role, but the node may still be one of the managers.
+        if (node.Role != host.Role || node is { Role: HostRole.Worker, Reachability: not null })
             yield return new HostChange.ChangeRole(host, node);
         if (host.Role == HostRole.Manager && !spec.HasStockManagers && facts.SkepVersion is { } skepd && spec.SkepVersion is { } wanted && skepd != wanted)
             yield return new HostChange.UpgradeSkepd(host, node, skepd, wanted) { Drains = spec.Between is not null };
