@@ -152,7 +152,9 @@ public sealed class ClusterMaker(
         var isSettled = false;
         while (true)
         {
-            var isComplete = await TakeInMachinesAsync(cancellation);
+            var isComplete = machines is null
+                ? await LookAtBootingAsync(scope, cancellation)
+                : await TakeInMachinesAsync(machines, cancellation);
             if (!isComplete && !spec.Managers.Any(host => _facts.ContainsKey(host.Target)))
             {
                 await _poller.NextAsync(cancellation);
@@ -253,12 +255,19 @@ public sealed class ClusterMaker(
         return plan;
     }
 
+    /// <summary>A new machine's silence is no failure yet, so it is asked again.</summary>
+    /// <returns>Whether all have answered or failed.</returns>
+    private async Task<bool> LookAtBootingAsync(IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
+    {
+        var booting = _booting.Keys.Where(host => scope?.Contains(host) != false).ToList();
+        await LookAsync(booting, cancellation);
+        return !booting.Exists(_booting.ContainsKey);
+    }
+
     /// <summary>Adds the machines that have come up since the last look.</summary>
     /// <returns>Whether no more will come.</returns>
-    private async Task<bool> TakeInMachinesAsync(CancellationToken cancellation)
+    private async Task<bool> TakeInMachinesAsync(ClusterMachines machines, CancellationToken cancellation)
     {
-        if (machines is null)
-            return true;
         if (!machines.IsComplete)
             await machines.LookAsync(cancellation);
         var arrived = machines.Hosts.Where(host => !_wanted.Contains(host.Target)).ToList();
