@@ -15,14 +15,11 @@ internal static class ExpelCommand
         "the backup key and the storage's credentials: write a new key file, then run "
         + "skep volume enable-backups --to NEW_STORAGE --key-file FILE";
 
-    private const string HelperKeys = "These end with the command that has created them.";
-
     /// <summary>Users must not edit these secrets, so each has a command instead.</summary>
     private static readonly (string Prefix, string Advice)[] s_ownSecrets =
     [
         ("skep-backup_", BackupAdvice),
-        ("skep-volumes_backup-", BackupAdvice),
-        ("skep-volumes_", HelperKeys),
+        ("skep-volumes_", BackupAdvice),
         (Wire.FollowedRepository.Prefix, "the tokens and keys for GitOps: repeat skep deploy --follow with new ones"),
         ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force. "
             + "The proxy's internal CA is not rotated, so remove its root from your clients"),
@@ -92,15 +89,19 @@ internal static class ExpelCommand
     {
         const int MaxNames = 10;
         yield return "Whoever controlled a manager could also read the following, so replace them yourself:";
-        var byAdvice = secrets.ToLookup(name =>
+        var byAdvice = secrets.Where(name => !IsHelperKey(name)).ToLookup(name =>
             Array.Find(s_ownSecrets, own => name.StartsWith(own.Prefix, StringComparison.Ordinal)).Advice ?? "");
         if (byAdvice[""].ToList() is [_, ..] names)
             yield return $"  the contents of secrets: {Amounts.Shorten(names, MaxNames)}. See: docker secret ls";
-        foreach (var own in byAdvice.Where(group => group.Key is not ("" or HelperKeys)))
+        foreach (var own in byAdvice.Where(group => group.Key.Length > 0))
             yield return $"  {own.Key}";
         yield return "  credentials in the environment and configs of services, and in backups stored on a manager";
         yield return "The keys of encrypted overlay networks rotate automatically within 36 hours.";
     }
+
+    /// <summary>Such a key ends with the command that has created it.</summary>
+    private static bool IsHelperKey(string secret) => secret.StartsWith("skep-volumes_", StringComparison.Ordinal)
+        && !secret.StartsWith("skep-volumes_backup-", StringComparison.Ordinal);
 
     /// <returns>Whether the keys were rotated. To decline is no error, because the node is expelled by now.</returns>
     private static async Task<bool> OfferRotationAsync(
