@@ -167,6 +167,13 @@ public sealed partial class SampleCluster
         return Change(EdgeNames.Edge, edge => edge with { Running = edge.Running - 1, Wanted = edge.Wanted - 1 });
     }
 
+    public SampleCluster Drained(string name, DateTimeOffset at)
+    {
+        Node(name, availability: "drain");
+        _nodes[^1] = _nodes[^1] with { Since = at };
+        return this;
+    }
+
     public SampleCluster Restarted(string service, DateTimeOffset at) => ChangeTasks(service, task => task with { Since = at });
 
     public SampleCluster ChangeTasks(string service, Func<TaskRow, TaskRow> change)

@@ -190,7 +190,7 @@ internal sealed class RouteConditions(
             return blamed;
         if (failure is not null && (isLasting || isRefused))
             return ([(isRefused ? null : _cutOff.Value) ?? Unreachable(service, failure, tasks)], null);
-        if (failure is { IsPartial: false } || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
+        if (failure is { IsPartial: false } || (facts.Now - requests!.Since < s_restart && IsRestarting(service, requests.Since)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
         if (requests.Traits.Status == FailureTraits.FailedHandshake && CertificateProblemOf(service) is { } certificate)
             return ([certificate], null);
@@ -215,9 +215,16 @@ internal sealed class RouteConditions(
             : $"Requests to {service.Name} fail: {Describe(requests)}.");
     }
 
-    /// <summary>Whether another service of its application, which it may depend on, is being restarted on purpose.</summary>
-    private bool IsRestarting(ServiceRow service) => facts.Applications[service.Application].Any(other => other.Id != service.Id && !other.IsJob
-        && (facts.Data.Paused(other.Id) is not null || (other.Wanted > 0 && (other.Update == "updating" || facts.Now - other.UpdatedAt < s_restart))));
+    /// <summary>Whether a drain has just moved a task of its application, or another of those services is restarted on purpose.</summary>
+    /// <param name="since">When its requests began to fail.</param>
+    private bool IsRestarting(ServiceRow service, DateTimeOffset since)
+    {
+        var drained = facts.Nodes.Where(node => node.Availability == "drain" && since - node.Since < s_restart).Min(node => node.Since);
+        bool IsRestarted(ServiceRow other) => facts.Data.Paused(other.Id) is not null
+            || (other.Wanted > 0 && (other.Update == "updating" || facts.Now - other.UpdatedAt < s_restart));
+        return facts.Applications[service.Application].Any(other => !other.IsJob
+            && ((other.Id != service.Id && IsRestarted(other)) || facts.RunningTasks(other).Any(task => task.Since > drained)));
+    }
 
     /// <summary>A server that answers with errors often lacks its database.</summary>
     private List<Problem> CausesInApplication(ServiceRow service, RequestFailure requests)

@@ -135,6 +135,21 @@ public sealed class PlaceTests
         Assert.Equal(["shop_db"], NamesFor(Permit.OfDeployer("shop", "")!));
     }
 
+    [Theory]
+    [InlineData(12, 9, 6, false)]
+    [InlineData(40, 37, 34, true)]
+    [InlineData(12, 600, 6, true)]
+    [InlineData(600, 9, 6, true)]
+    public void Requests_that_fail_while_a_drain_moves_the_task_are_not_blamed_on_the_new_one(
+        int drainedFor, int runningFor, int failingFor, bool isProblem)
+    {
+        static DateTimeOffset Ago(int seconds) => SampleCluster.Morning.AddSeconds(-seconds);
+        var cluster = Scenes.Applications().Drained("old", Ago(drainedFor)).Restarted("shop_web", Ago(runningFor));
+        cluster.Probes = cluster.Probes with { Requests = [new("shop_web", new(26, 6, 0), Ago(failingFor))] };
+        Assert.Equal(isProblem, cluster.Overview.Problems.Any(problem => problem.Cause == Cause.RequestsFail));
+        Assert.NotEqual(Condition.Good, cluster.Overview.Health);
+    }
+
     private static SampleCluster Failing()
     {
         var cluster = Scenes.Applications().Service("shop_worker", "worker:1", 1, stack: "shop");
