@@ -52,6 +52,20 @@ public sealed class VolumeAccess(VolumeContext context) : IVolumeAccess
         }
     }
 
+    public async Task<TimeSpan?> PingAsync(Types.Node node, string address, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var helper = await Helper.StartAsync(context, new(node), cancellation);
+            return await helper.AskAsync(new HelperRequest.Ping(address), cancellation, $"measuring the link to {address}");
+        }
+        catch (Exception e) when (e is CommandException or IOException)
+        {
+            context.Report($"note: cannot measure the link from {node.Description.Hostname} to {address}: {e.Message}");
+            return null;
+        }
+    }
+
     public async Task ConfirmAsync(IReadOnlyList<string> records, CancellationToken cancellation)
     {
         List<string> faults;

@@ -57,6 +57,10 @@ public sealed record ClusterFacts
     /// <summary>Those of the project's replicated volumes, by volume.</summary>
     public IReadOnlyDictionary<string, ReplicationStatus> Replications { get; init; } = new Dictionary<string, ReplicationStatus>();
 
+    /// <summary>Those between the hosts of new replicated volumes, by their node IDs. Null if the measurement has failed.</summary>
+    public IReadOnlyDictionary<(string Owner, string Standby), TimeSpan?> RoundTrips { get; init; } =
+        new Dictionary<(string, string), TimeSpan?>();
+
     /// <summary>What the nodes answered, by volume. See <see cref="DeployPlan.VolumesToSearch"/>.</summary>
     public IReadOnlyDictionary<string, VolumeSearch> VolumeSearches { get; init; } = new Dictionary<string, VolumeSearch>();
 

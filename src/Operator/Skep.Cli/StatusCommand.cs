@@ -148,6 +148,8 @@ internal static class StatusCommand
             var paused = status.HasStockManagers ? ClusterSettings.PausedOnStockUntil : ClusterSettings.PausedUntil;
             AnsiConsole.MarkupLine($"  [yellow]{paused}[/]\n    {ClusterSettings.ResumeCommand}");
         }
+        foreach (var replica in status.Overview?.Replicas ?? [])
+            Console.WriteLine($"  {replica.Volume} is replicated: on {replica.Owner}, {replica.Text}");
         foreach (var followed in status.Followed)
             Console.WriteLine($"  {status.Describe(followed)}");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))

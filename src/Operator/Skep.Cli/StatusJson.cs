@@ -24,6 +24,14 @@ internal static class StatusJson
             ["desired"] = service.Desired,
             ["addresses"] = Json.Array(status.AddressesOf(service.Name)),
         })),
+        ["replicated_volumes"] = Json.Array((status.Overview?.Replicas ?? []).Select(replica => new JsonObject
+        {
+            ["volume"] = replica.Volume,
+            ["owner"] = replica.Owner,
+            ["standby"] = replica.Standby,
+            ["state"] = replica.State,
+            ["percent"] = replica.Percent,
+        })),
         ["whole"] = status.IsWhole,
         ["paused"] = status.IsPaused,
         ["repositories"] = Json.Array(status.Followed.Select(followed => Of(followed, status.HasStockManagers))),

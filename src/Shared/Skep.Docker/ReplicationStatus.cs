@@ -26,6 +26,16 @@ public enum ReplicationState
     Reverting,
 }
 
+/// <summary>Why a node could not run the services of a replicated volume.</summary>
+public enum StandbyObstacle
+{
+    None,
+    Removed,
+    NotActive,
+    Constraints,
+    NoRoom,
+}
+
 /// <summary>What the leader shows of a replicated volume in its record, whose node is the owner. It decides nothing by this.</summary>
 /// <param name="Standby">Its hostname.</param>
 public sealed record ReplicationStatus(ReplicationState State, long Size, string StandbyId, string Standby)
@@ -37,6 +47,11 @@ public sealed record ReplicationStatus(ReplicationState State, long Size, string
 
     /// <summary>Whether the file system does not have <see cref="Size"/> yet.</summary>
     public bool IsGrowing { get; init; }
+
+    /// <summary>Whether another host is about to replace the standby.</summary>
+    public bool IsReplacing { get; init; }
+
+    public StandbyObstacle Obstacle { get; init; }
 
     /// <summary>What an agent reports, with its hostname.</summary>
     public string Error { get; init; } = "";
@@ -57,9 +72,21 @@ public sealed record ReplicationStatus(ReplicationState State, long Size, string
         {
             Percent = int.CreateSaturating(Number("percent")),
             IsGrowing = Text("growing") == "true",
+            IsReplacing = Text("replacing") == "true",
+            Obstacle = Enum.TryParse<StandbyObstacle>(Text("obstacle"), out var obstacle) ? obstacle : default,
             Error = Text("error"),
         };
     }
+
+    /// <returns>What follows the node's name in a sentence.</returns>
+    public static string Describe(StandbyObstacle obstacle) => obstacle switch
+    {
+        StandbyObstacle.Removed => "is no longer in the cluster",
+        StandbyObstacle.NotActive => "is drained, paused or down",
+        StandbyObstacle.Constraints => "does not meet the constraints of the volume's services",
+        StandbyObstacle.NoRoom => "has no room for the reservations of the volume's services",
+        _ => "can run the volume's services",
+    };
 
     public Dictionary<string, string> ToLabels() => new()
     {
@@ -69,6 +96,8 @@ public sealed record ReplicationStatus(ReplicationState State, long Size, string
         [$"{Prefix}.standby-hostname"] = Standby,
         [$"{Prefix}.percent"] = Percent.ToString(CultureInfo.InvariantCulture),
         [$"{Prefix}.growing"] = IsGrowing ? "true" : "false",
+        [$"{Prefix}.replacing"] = IsReplacing ? "true" : "false",
+        [$"{Prefix}.obstacle"] = $"{Obstacle}",
         [$"{Prefix}.error"] = Error,
     };
 

@@ -180,6 +180,8 @@ public sealed class CopyAgent(string node, string volumeId, ICopyHost host, Time
         next.RestoredAt = Math.Max(next.RestoredAt, volume.RestoredAt);
         if (volume.RestoredAt == 0 && volume.Epoch >= Math.Max(next.Volume.Epoch, next.RestoredAt))
         {
+            if (volume.Formed != next.Volume.Formed)
+                _connectedAt = Now;
             next.Volume = volume;
             var serial = volume.ReplicaOn(node)?.Status.Serial ?? 0;
             next.IsOld |= next.Copy != 0 && serial > next.Serial;

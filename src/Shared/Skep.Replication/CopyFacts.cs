@@ -22,7 +22,7 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
 
     public bool IsPublished { get; init; }
 
-    /// <summary>How long it has had no connection.</summary>
+    /// <summary>How long it has had no connection to its present peer.</summary>
     public TimeSpan Disconnected { get; init; }
 
     /// <summary>How long it has been primary without being the owner.</summary>
@@ -59,6 +59,9 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
 
     private bool IsChosen => IsOwner && Volume.IsForced && Stored.Formed != Volume.Formed && Stored.Copy != 0;
 
+    /// <summary>To the safety rules, this is a link that has failed.</summary>
+    private bool LeavesStandby => IsOwner && Volume.NextStandbyId.Length > 0 && Drbd is { IsPrimary: true, Disk: DiskState.UpToDate };
+
     private bool HasDonePhase => Stored.HasDone && Stored.Done == Volume.Phase;
 
     public Request NextRequest()
@@ -78,7 +81,7 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
             : copy.MayReportSync ? Request.Synced
             : IsOwner && HasDonePhase && Volume.Phase != Phase.InUse ? Request.PhaseDone
             : IsOwner && Grown == Volume.Size && Volume.FilesystemSize < Volume.Size ? Request.Grown
-            : copy.MayRequestStandby && Volume.HasData && Disconnected >= ReplacementDelay ? Request.NewStandby
+            : copy.MayRequestStandby && Volume.HasData && (LeavesStandby || Disconnected >= ReplacementDelay) ? Request.NewStandby
             : Request.None;
     }
 
@@ -109,6 +112,8 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
     {
         if (IsChosen || Copy.MayConnectToNewStandby)
             return !Drbd!.IsStandAlone ? CopyAction.Disconnect : IsChosen ? CopyAction.Force : CopyAction.TurnToPeer;
+        if (LeavesStandby && Answer is not null && !AwaitsRestore)
+            return Drbd!.IsStandAlone ? null : CopyAction.Disconnect;
         if (Reconnect() is { } connect)
             return connect;
         if (Stored.Size < Volume.Size)

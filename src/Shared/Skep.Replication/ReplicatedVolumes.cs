@@ -37,6 +37,7 @@ public static class ReplicatedVolumes
                 Epoch = pairing.Epoch,
                 Formed = pairing.Formed,
                 RestoredAt = pairing.IsRestored ? volume.RestoredAt : 0,
+                NextStandbyId = (pairing.Owner, pairing.Formed) == (volume.Owner.NodeId, volume.Formed) ? volume.NextStandbyId : "",
             };
             if (pairing.Owner != volume.Owner.NodeId)
                 next.Owner.Status.IsServing = next.Standby.Status.IsServing = false;

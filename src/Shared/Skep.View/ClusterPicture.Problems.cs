@@ -37,7 +37,7 @@ public abstract partial class ClusterPicture
 
     private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time)
     {
-        Replicated = ReplicaConditions.NamesIn(Configs),
+        Replicated = [.. ReplicaConditions.RowsIn(Configs).Select(row => row.Volume)],
     };
 
     /// <summary>Nearly all services simply run, and nobody looks at them again.</summary>
@@ -233,6 +233,7 @@ public abstract partial class ClusterPicture
             Notes = [.. Data.Notes.Take(MaxProblems).Select(note => note.Text)],
             Applications = ApplicationsOf(new(Take: MaxProblems)),
             Tokens = [.. Tokens.Take(MaxTokens)],
+            Replicas = [.. ReplicaConditions.RowsIn(Configs)],
             IsOutdated = !HasLeader,
             LastKnown = HasLeader ? null : LastChange,
         };

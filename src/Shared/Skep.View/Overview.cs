@@ -47,7 +47,14 @@ public sealed record Overview(
 
     /// <summary>The join tokens with the most nodes.</summary>
     public IReadOnlyList<TokenRow> Tokens { get => field ?? []; init; }
+
+    public IReadOnlyList<ReplicaRow> Replicas { get => field ?? []; init; }
 }
+
+/// <summary>A replicated volume.</summary>
+/// <param name="Percent">Of a resynchronisation.</param>
+/// <param name="Text">The state and the standby, in words.</param>
+public sealed record ReplicaRow(string Volume, string Owner, string Standby, string State, int Percent, string Text);
 
 /// <summary>The nodes that have joined with one token.</summary>
 /// <param name="Pending">Those that await approval.</param>

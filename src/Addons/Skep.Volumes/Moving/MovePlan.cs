@@ -122,7 +122,10 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         var moved = group.Users;
         var replicated = group.OnNode.Select(map.Records.GetValueOrDefault).FirstOrDefault(record => record?.IsReplicated == true);
         if (replicated is not null && (source.ID != target.ID || source.ID != replicated.NodeId))
-            throw OnlyToStandby(replicated);
+        {
+            throw new CommandException($"{replicated.Volume} is replicated, so this works only on its owner {replicated.Hostname}. "
+                + $"To change the owner: skep volume move {replicated.Volume} NODE. If it does not run, see: skep status");
+        }
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != NodeState.Ready && !(isSaved && node != target))
             is { } lost)
         {
@@ -163,10 +166,6 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw UnfinishedRestore(unfinished);
         return isSaved || !plan.IsMixed ? plan : throw UnfinishedRestore(volume);
     }
-
-    public static CommandException OnlyToStandby(VolumeRecord replicated) => new(
-        $"{replicated.Volume} is replicated, so it goes from {replicated.Hostname} only to its standby: "
-        + $"skep volume move {replicated.Volume} STANDBY. If it does not run, see: skep status");
 
     internal static CommandException UnfinishedRestore(string volume) => new($"a restore of {volume} has not ended. "
         + $"If it was interrupted, repeat it with the same options. For the newest backup: skep volume restore {volume}");

@@ -78,8 +78,9 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
         var map = new VolumeMap(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>());
-        // Host folders do not move. The guard of the drain names them.
-        var uses = UsesIn(map, withRecords: isSaved).FindAll(use => isSaved || SavedFolder.Parse(use.Volume) is null);
+        // Host folders do not move, and the guard of the drain names them. Replicated volumes move without a helper.
+        var uses = UsesIn(map, withRecords: isSaved).FindAll(use =>
+            isSaved || (SavedFolder.Parse(use.Volume) is null && map.Records.GetValueOrDefault(use.Volume)?.IsReplicated != true));
         var pins = WaitingServices.Pinned(isSaved ? services : []).Select(pin => pin.Node).ToList();
         var removed = uses.Select(use => use.Node).Concat(pins.Except(nodes.Select(node => node.Description.Hostname)))
             .Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();

@@ -1,3 +1,4 @@
+using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes.Generations;
@@ -19,12 +20,13 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
     public async Task<string> RemoveVolumeAsync(string volume, string? node, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
-        Client.Objects.ReplicaClient.RequirePlain(map.Records.GetValueOrDefault(volume));
-        var (place, isCurrent) = Locate(volume, node, map);
-        var name = place.Description.Hostname;
         var saved = (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume)?.State.Saved;
         var backups = saved is { } time ? $"Its backups stay; the newest is from {Snapshot.Format(time)}" : "It has no backup";
         var record = map.Records.GetValueOrDefault(volume);
+        if (node is null && record is { IsReplicated: true })
+            return await RemoveReplicatedAsync(record, map, backups, cancellation);
+        var (place, isCurrent) = Locate(volume, node, map);
+        var name = place.Description.Hostname;
         var risk = isCurrent ? $", which has its current data. {backups}" : map.NodeOf(volume) switch
         {
             _ when record is { Doubt: not VolumeDoubt.None } => $", which may be newer than the copy on {record.Hostname}. {backups}",
@@ -131,6 +133,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             : map.NodeOf(volume) ?? throw new CommandException($"name the node that has {volume} with --node. See: skep volume ls");
         // A host that has rejoined has the current copy under its former ID.
         var isCurrent = record is not null && (record.NodeId == place.ID || record.Hostname == place.Description.Hostname);
+        if (isCurrent && record!.IsReplicated)
+            throw new CommandException($"{volume} is replicated, so its copies are deleted together. Leave out --node");
         var users = VolumeUse.Of(map.Services, map.Tasks, map.Nodes, map.Records)
             .Where(use => VolumeUse.Matches(use.Volume, volume) && (isCurrent || use.Node == place.ID || use.Node.Length == 0));
         if (users.SelectMany(use => use.Services).FirstOrDefault() is { } user)
@@ -146,6 +150,26 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         return place.TakesTasks() ? (place, isCurrent)
             : throw new CommandException($"{place.Description.Hostname} is not ready and active, "
                 + $"so skep cannot delete the volume. Run on that node: docker volume rm {volume}");
+    }
+
+    private async Task<string> RemoveReplicatedAsync(VolumeRecord record, VolumeMap map, string backups, CancellationToken cancellation)
+    {
+        var volume = record.Volume;
+        if (map.Services.FirstOrDefault(service => service.Spec.Stack() != VolumeLabels.Stack
+            && service.Spec.MountedData().Contains(volume)) is { } user)
+            throw new CommandException($"{user.Spec.Name} uses {volume}. Remove the service first");
+        var hosts = $"{record.Hostname} and {(await context.Api.Replicas.StatusAsync(volume, cancellation))?.Standby}";
+        if (!approve($"DELETE  {volume}  on {hosts}, which have its current data. {backups}"))
+            return record.Hostname;
+        await using var leases = new Leases(context.Deploy, "skep volume rm");
+        await leases.LockDataAsync([volume], context.Timeout, cancellation);
+        await leases.LockVolumesAsync([volume], context.Timeout, cancellation);
+        if (await context.Api.Replicas.StatusAsync(volume, cancellation) is null)
+            throw new CommandException($"{volume} is no longer replicated, so nothing was deleted. See: skep volume ls");
+        await new OldCopyRecords(context).RememberAsync(record, map.Nodes, cancellation);
+        await context.Api.Replicas.DiscardAsync(volume, cancellation);
+        await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, cancellation);
+        return record.Hostname;
     }
 
     private async Task<NodeCopy> ReadAsync(string volume, Types.Node node, bool mayBeGone, CancellationToken cancellation)

@@ -22,6 +22,9 @@ public sealed record ProjectVolume(string Name)
     /// <summary>Whether it has only copies of the project's files.</summary>
     public bool IsShipped { get; init; }
 
+    /// <summary>Whether its data is in the files of two hosts. <see cref="Copies"/> are then plain volumes of its name.</summary>
+    public bool IsReplicated { get; init; }
+
     /// <summary>The volumes of a project's services, or of its last release if it is down already.</summary>
     /// <param name="cluster">With all nodes, and with their answers if they have been asked.</param>
     /// <param name="releases">Those of all projects.</param>
@@ -45,6 +48,7 @@ public sealed record ProjectVolume(string Name)
                     KeptBecause = WhyKept(project, volume, others[volume.Key].FirstOrDefault()),
                     Copies = CopiesOf(volume.Key, cluster),
                     Unasked = UnaskedNodes(volume.Key, cluster),
+                    IsReplicated = cluster.VolumeRecords.GetValueOrDefault(volume.Key)?.IsReplicated == true,
                     IsShipped = volume.Any(mount => mount.HasLabel(VolumeLabels.Files)),
                 }),
             .. detached.Select(name => new ProjectVolume(name) { KeptBecause = "only an earlier release uses it" }),

@@ -32,6 +32,8 @@ public sealed record ReplicaStep(string Volume, ReplicaChange Change, long Size,
 /// <summary>Compares x-replicated with the cluster, and refuses what could not fail over.</summary>
 internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
 {
+    private static readonly TimeSpan s_slowLink = TimeSpan.FromMilliseconds(2);
+
     public List<ReplicaStep> Steps { get; } = [];
 
     public List<Finding> Findings { get; } = [];
@@ -99,6 +101,10 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
     private Node? ChooseStandby(string volume, List<WantedService> users, NodeTraits owner)
     {
         static string? SiteOf(Node? node) => node?.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel);
+        double Reserved(Func<Resources, long> amount) => users.Sum(service =>
+            service.Spec.TaskTemplate.Resources?.Reservations is { } one ? (double)amount(one) * (service.Spec.Replicas() ?? 1) : 0);
+        bool IsLargeEnough(Node node) => Reserved(one => one.NanoCPUs) <= node.Description.Resources.NanoCPUs
+            && Reserved(one => one.MemoryBytes) <= node.Description.Resources.MemoryBytes;
         if (!cluster.HasSkepManagers || cluster.Nodes.Count(node => node.Spec.IsManager()) < ReplicaLabels.MinManagers)
         {
             Refuse(volume, $"a failover needs {ReplicaLabels.MinManagers} of Skep's managers, so that two outlive any server");
@@ -107,15 +113,15 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
         var chosen = cluster.Nodes
             .Where(node => node.ID != owner.Id && ReplicaLabels.IsHost(node.Spec.Labels) && node.TakesTasks())
             .Where(node => DockerLabels.NamespaceOf(node) is null && SiteOf(node) == SiteOf(cluster.FindNode(owner.Id)))
-            .Where(node => users.TrueForAll(service => service.Spec.Fits(node)))
+            .Where(node => users.TrueForAll(service => service.Spec.Fits(node)) && IsLargeEnough(node))
             .OrderBy(node => Steps.Count(step => step.Standby.Id == node.ID)
                 + cluster.VolumeRecords.Values.Count(record => record.NodeId == node.ID))
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
             .FirstOrDefault();
         if (chosen is null)
         {
-            Refuse(volume, $"it needs a second active host in the site of {owner.Hostname} that meets its services' constraints. "
-                + $"Set '{ReplicaLabels.FileKey}: true' for one in cluster.yaml, and run: skep apply");
+            Refuse(volume, $"it needs a second active host in the site of {owner.Hostname} that meets its services' constraints and "
+                + $"reservations. Set '{ReplicaLabels.FileKey}: true' for one in cluster.yaml, and run: skep apply");
         }
         return chosen;
     }
@@ -128,6 +134,12 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
             Refuse(step.Volume, $"only an admin can add, grow or remove {ReplicaLabels.ComposeKey}. Let an admin deploy this change");
         else if (cluster.FindNode(step.Owner.Id) is { Status.State: not NodeState.Ready })
             Refuse(step.Volume, $"this change needs {step.Owner.Hostname}, which is not ready. See: skep status");
+        if (cluster.RoundTrips.GetValueOrDefault((step.Owner.Id, step.Standby.Id)) is { } time && time > s_slowLink)
+        {
+            var measured = FormattableString.Invariant($"{time.TotalMilliseconds:0.0} ms");
+            Findings.Add(new(ReplicaLabels.ComposeKey, $"{step.Volume}: the link from {step.Owner.Hostname} to {step.Standby.Hostname} is "
+                + $"slow. Each commit will wait for a round trip of {measured}. Use hosts in one data centre", IsRefusal: false));
+        }
         Steps.Add(step);
     }
 

@@ -27,6 +27,9 @@ public interface IVolumeAccess
     /// <returns>False only if a volume or host folder is known to have no file that was changed since then.</returns>
     Task<bool> MayHaveChangedAsync(Types.Mount storage, Types.Node node, DateTimeOffset since, CancellationToken cancellation);
 
+    /// <returns>The round-trip time from the node to the engine at that address; null if it cannot be measured.</returns>
+    Task<TimeSpan?> PingAsync(Types.Node node, string address, CancellationToken cancellation);
+
     /// <summary>Stores on the nodes what these records say. A failure is only reported.</summary>
     Task ConfirmAsync(IReadOnlyList<string> records, CancellationToken cancellation);
 }

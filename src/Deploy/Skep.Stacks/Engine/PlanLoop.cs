@@ -20,6 +20,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
 
     private readonly ClusterReader _reader = new(context, project);
     private readonly Dictionary<string, VolumeSearch> _searches = [];
+    private readonly Dictionary<(string Owner, string Standby), TimeSpan?> _roundTrips = [];
     private int _searchedBeforeRelease;
     private bool _hasResumed;
 
@@ -67,7 +68,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         if (_searchedBeforeRelease != cluster.Releases.NextNumber)
             _searches.Clear();
         _searchedBeforeRelease = cluster.Releases.NextNumber;
-        cluster = await _reader.WithAllNodesAsync(cluster, cancellation) with { VolumeSearches = _searches };
+        cluster = await _reader.WithAllNodesAsync(cluster, cancellation) with { VolumeSearches = _searches, RoundTrips = _roundTrips };
         plan = await SearchAndPlanAsync(deployment, cluster, planOptions, cancellation);
         if ((plan.Refusals.Any() || _searches.Count > 0) && options.Volumes is { } access)
         {
@@ -79,6 +80,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         }
         if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any())
             return (plan, cluster);
+        if (await MeasureLinksAsync(plan, cluster, cancellation))
+            plan = Planner.Plan(deployment, cluster, planOptions);
         var request = RoleChecks.RequestOf(plan);
         request.Proven = ReleaseProofs.ServicesOf(plan, cluster.Releases);
         if (await context.Api.PreviewAsync(request, cancellation) is not { } admission)
@@ -103,6 +106,22 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
                 _searches[volume] = search;
         }
         return plan;
+    }
+
+    /// <returns>Whether it has measured any.</returns>
+    private async Task<bool> MeasureLinksAsync(DeployPlan plan, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        var links = plan.Replicas.Where(step => !cluster.Replications.ContainsKey(step.Volume))
+            .Select(step => (Owner: step.Owner.Id, Standby: step.Standby.Id)).Except(_roundTrips.Keys).ToList();
+        if (links.Count == 0 || options.Volumes is not { } access)
+            return false;
+        await using var renewal = leases.Renew(cancellation);
+        foreach (var link in links)
+        {
+            var address = cluster.FindNode(link.Standby)!.Spec.Labels![ReplicaLabels.Address];
+            _roundTrips[link] = await access.PingAsync(cluster.FindNode(link.Owner)!, address, cancellation);
+        }
+        return true;
     }
 
     /// <summary>A deployment would start a service while its data is being copied, or before its record is confirmed.</summary>

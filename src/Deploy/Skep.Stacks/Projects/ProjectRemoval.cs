@@ -51,8 +51,11 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
     public async Task<RemovalPlan> PlanAsync(bool removesVolumes, CancellationToken cancellation)
     {
         var plan = await ReadAsync(removesVolumes, new Dictionary<string, VolumeSearch>(), cancellation);
-        foreach (var volume in plan.RemovedVolumes)
-            Client.Objects.ReplicaClient.RequirePlain(plan.Cluster.VolumeRecords.GetValueOrDefault(volume.Name));
+        if (plan.Cluster.Permit != Docker.Access.Permit.All && plan.RemovedVolumes.FirstOrDefault(volume => volume.IsReplicated) is { } one)
+        {
+            throw new CommandException($"{one.Name} is replicated, so only an admin can delete it. Nothing was changed. "
+                + $"Leave out --volumes, or as an admin, run: skep down -p {project} --volumes");
+        }
         if (plan.Cluster.Permit.IsConfined)
             return await PlanThroughManagerAsync(plan, removesVolumes, cancellation);
         if (!plan.RemovedVolumes.Any())

@@ -20,6 +20,11 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         var failures = new Dictionary<string, string>();
         foreach (var volume in plan.RemovedVolumes)
         {
+            if (volume.IsReplicated)
+            {
+                await context.Api.Replicas.DiscardAsync(volume.Name, cancellation);
+                context.Progress.Report($"removed the replicated volume {volume.Name}");
+            }
             var reasons = new List<string>();
             foreach (var copy in volume.Copies)
             {

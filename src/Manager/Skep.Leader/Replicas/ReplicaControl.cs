@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Leader.Control;
+using Skep.Leader.Scheduling;
 using Skep.Replication;
 using Skep.Wire;
 using Phase = Skep.Wire.ReplicatedVolume.Types.Phase;
@@ -21,10 +22,13 @@ internal static class ReplicaControl
     {
         if (turn.State.Replicas.ByName(request.Name) is not { } volume)
             return new();
-        if (!request.Force && Find(turn, request.Name).Phase == Phase.Emptying)
+        if (!request.Force && Find(turn, request.Name).Phase == Phase.Emptying && !request.Discard)
             return volume;
+        if (request.Discard && ReplicaTasks.ServicesOf(turn.State, volume.Name)
+            .FirstOrDefault(service => !VolumePin.CopiesVolumes(service.Spec.Annotations)) is { } user)
+            throw Refusals.FailedPrecondition($"{user.Spec.Annotations.Name} uses {volume.Name}. Remove the service first");
         var next = volume.NextEpoch();
-        next.Phase = volume.HasData && !request.Force ? Phase.Emptying : Phase.Removed;
+        next.Phase = volume.HasData && !request.Force && !request.Discard ? Phase.Emptying : Phase.Removed;
         next.IsAbandoned = request.Force;
         next.Epoch = Math.Max(next.Epoch, next.RestoredAt);
         next.RestoredAt = 0;
@@ -36,15 +40,18 @@ internal static class ReplicaControl
         var volume = request.Force ? turn.State.Replicas.ByName(request.Name) : Find(turn, request.Name);
         if (volume is not { HasData: true })
             throw Refusals.FailedPrecondition($"the volume {request.Name} is not replicated, or is being converted");
+        if (request.StandbyId.Length > 0)
+            return ReplaceStandby(turn, Find(turn, request.Name), request.StandbyId);
         if (request.Force)
             return Force(turn, volume, request.NodeId);
         if (request.NodeId == volume.Owner.NodeId)
             return volume;
         if (request.NodeId != volume.Standby.NodeId)
-            throw Refusals.FailedPrecondition($"{volume.Name} is replicated, so it can move only to its standby {volume.Standby.Hostname}");
+            throw Refusals.FailedPrecondition($"only {volume.Standby.Hostname} has a copy of {volume.Name}. Replace that standby first");
+        RequireFit(turn, volume.Name, request.NodeId);
         return ReplicaHosts.CanTakeOver(turn.State, volume) && Arbiter.HandOver(volume.Pairing) is { } moved
             ? Put(turn, volume.With(moved))
-            : throw Refusals.FailedPrecondition($"{volume.Standby.Hostname} is not in sync, or takes no tasks. See: skep status");
+            : throw Refusals.FailedPrecondition($"{volume.Standby.Hostname} is not in sync. See: skep status");
     }
 
     public static ReplicatedVolume Put(Turn turn, ReplicatedVolume volume)
@@ -59,6 +66,27 @@ internal static class ReplicaControl
             $"the hosts of {name} have not answered since the cluster was restored. See: skep status"),
         var volume => volume ?? throw Refusals.NotFound("replicated volume", name),
     };
+
+    private static void RequireFit(Turn turn, string volume, string nodeId)
+    {
+        if (ReplicaHosts.ObstacleOn(turn.State, volume, nodeId) is not StandbyObstacle.None and var obstacle)
+        {
+            var name = turn.State.Nodes.GetValueOrDefault(nodeId)?.Description?.Hostname ?? nodeId;
+            throw Refusals.FailedPrecondition($"{name} cannot take {volume}, because it {ReplicationStatus.Describe(obstacle)}");
+        }
+    }
+
+    private static ReplicatedVolume ReplaceStandby(Turn turn, ReplicatedVolume volume, string nodeId)
+    {
+        if (nodeId == (volume.NextStandbyId.Length > 0 ? volume.NextStandbyId : volume.Standby.NodeId))
+            return volume;
+        if (!ReplicaRecords.IsServed(volume) || !ReplicaHosts.IsReady(turn.State, volume.Owner))
+            throw Refusals.FailedPrecondition($"{volume.Owner.Hostname} does not serve {volume.Name}. See: skep status");
+        RequireFit(turn, volume.Name, nodeId);
+        return ReplicaHosts.CanPair(turn.State.Nodes[volume.Owner.NodeId], turn.State.Nodes[nodeId])
+            ? Put(turn, new(volume.NextEpoch()) { NextStandbyId = nodeId == volume.Standby.NodeId ? "" : nodeId })
+            : throw Refusals.FailedPrecondition($"a standby must be another host in the owner's site with '{ReplicaLabels.FileKey}: true'");
+    }
 
     private static ReplicatedVolume Create(Turn turn, ReplicateVolumeRequest request)
     {

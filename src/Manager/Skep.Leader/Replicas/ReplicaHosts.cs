@@ -1,4 +1,5 @@
 using Skep.Docker;
+using Skep.Leader.Holding;
 using Skep.Leader.Orchestration;
 using Skep.Leader.Scheduling;
 using Skep.Wire;
@@ -30,24 +31,33 @@ internal static class ReplicaHosts
         Status = new(),
     };
 
-    /// <summary>It must meet the constraints of the volume's services, apart from those that name one node.</summary>
-    /// <returns>Null if there is none.</returns>
-    public static Node? ChooseStandby(ClusterState state, ReplicatedVolume volume)
+    /// <summary>A constraint that names one node does not count, because only the volume places its services.</summary>
+    public static StandbyObstacle ObstacleOn(ClusterState state, string volume, string nodeId)
     {
-        var constraints = Constraint.Of(
-            from service in ReplicaTasks.ServicesOf(state, volume.Name)
-            where !VolumePin.CopiesVolumes(service.Spec.Annotations)
-            from constraint in service.Spec.Task.Placement?.Constraints ?? []
-            where NodeConstraint.Parse(constraint) is null
-            select constraint);
-        var owner = state.Nodes.GetValueOrDefault(volume.Owner.NodeId);
-        return state.Nodes.Values
-            .Where(node => owner is not null && node.Id != volume.Standby.NodeId && CanPair(owner, node) && TakesTasks(node))
-            .Where(node => Eligibility.Match(constraints, node, NodeRoles.Of(state, node)))
+        if (!state.Nodes.TryGetValue(nodeId, out var node))
+            return StandbyObstacle.Removed;
+        var services = ReplicaTasks.ServicesOf(state, volume).Where(one => !VolumePin.CopiesVolumes(one.Spec.Annotations)).ToList();
+        var constraints = Constraint.Of(services.SelectMany(service => service.Spec.Task.Placement?.Constraints ?? [])
+            .Where(constraint => NodeConstraint.Parse(constraint) is null));
+        var needed = Reservation.Sum(services.Select(service =>
+            Reservation.Of(service.Spec.Task.Resources?.Reservations).Times(service.Spec.Replicated?.Replicas ?? 0)));
+        var free = Reservation.Of(node.Description?.Resources).Minus(Reservation.Sum(state.Tasks.OnNode(nodeId)
+            .Where(task => task.IsWanted && NodeLoads.Holds(task) && !services.Exists(service => service.Id == task.ServiceId))
+            .Select(Reservation.Of)));
+        return !TakesTasks(node) ? StandbyObstacle.NotActive
+            : !Eligibility.Match(constraints, node, NodeRoles.Of(state, node)) ? StandbyObstacle.Constraints
+            : needed.NanoCpus > free.NanoCpus || needed.MemoryBytes > free.MemoryBytes ? StandbyObstacle.NoRoom
+            : StandbyObstacle.None;
+    }
+
+    /// <returns>The next standby if one is named, or else the host with the fewest copies. Null if it cannot be had.</returns>
+    public static Node? ChooseStandby(ClusterState state, ReplicatedVolume volume) =>
+        state.Nodes.GetValueOrDefault(volume.Owner.NodeId) is not { } owner ? null : state.Nodes.Values
+            .Where(node => volume.NextStandbyId.Length > 0 ? node.Id == volume.NextStandbyId : node.Id != volume.Standby.NodeId)
+            .Where(node => CanPair(owner, node) && ObstacleOn(state, volume.Name, node.Id) == StandbyObstacle.None)
             .OrderBy(node => state.Replicas.Values.Count(other => other.Owner.NodeId == node.Id || other.Standby.NodeId == node.Id))
             .ThenBy(node => node.Id, StringComparer.Ordinal)
             .FirstOrDefault();
-    }
 
     private static bool TakesTasks(Node node) => !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node);
 }

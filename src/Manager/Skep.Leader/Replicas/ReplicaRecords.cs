@@ -15,7 +15,7 @@ public static class ReplicaRecords
 {
     public static IEnumerable<(string Volume, string Owner, ReplicationStatus Status)> StatusesIn(ClusterState state) =>
         state.Replicas.Values.Where(volume => volume.Phase != Phase.Removed)
-            .Select(volume => (volume.Name, volume.Owner.Hostname, StatusOf(volume)));
+            .Select(volume => (volume.Name, volume.Owner.Hostname, StatusOf(state, volume)));
 
     internal static VolumeRecord? Find(ClusterState state, string name) => Parse(ConfigOf(state, name));
 
@@ -42,7 +42,7 @@ public static class ReplicaRecords
         if (volume?.HasData == true)
             record = record with { Doubt = VolumeDoubt.None, Unchecked = default, Diverged = default };
 
-        var status = volume is null ? null : StatusOf(volume);
+        var status = volume is null ? null : StatusOf(turn.State, volume);
         if (record with { IsReplicated = status is not null } == old && ReplicationStatus.Parse(present!.Spec.Annotations.Labels) == status)
             return;
         var config = present?.Clone()
@@ -60,7 +60,7 @@ public static class ReplicaRecords
     private static VolumeRecord? Parse(Config? config) =>
         VolumeRecord.Parse(config?.Spec.Annotations.Labels, config?.Meta?.UpdatedAt?.ToDateTimeOffset());
 
-    private static ReplicationStatus StatusOf(ReplicatedVolume volume)
+    private static ReplicationStatus StatusOf(ClusterState cluster, ReplicatedVolume volume)
     {
         var state = volume switch
         {
@@ -72,6 +72,7 @@ public static class ReplicaRecords
             { Owner.Status.PeerDisk: Disk.Inconsistent } => ReplicationState.Resyncing,
             {
                 State: ReplicatedVolume.Types.State.Paired,
+                NextStandbyId: "",
                 Owner.Status: { Disk: Disk.UpToDate, PeerDisk: Disk.UpToDate },
                 Standby.Status: { Disk: Disk.UpToDate, PeerDisk: Disk.UpToDate },
             } => ReplicationState.InSync,
@@ -81,6 +82,8 @@ public static class ReplicaRecords
         {
             Percent = state == ReplicationState.Resyncing ? volume.Owner.Status.Percent : 0,
             IsGrowing = volume.FilesystemSize < volume.Size,
+            IsReplacing = volume.NextStandbyId.Length > 0,
+            Obstacle = volume.HasData ? ReplicaHosts.ObstacleOn(cluster, volume.Name, volume.Standby.NodeId) : StandbyObstacle.None,
             Error = string.Join("; ", new[] { volume.Owner, volume.Standby }.Where(replica => replica.Status.Error.Length > 0)
                 .Select(replica => $"{replica.Hostname}: {replica.Status.Error}")),
         };

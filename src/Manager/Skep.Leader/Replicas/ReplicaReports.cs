@@ -79,12 +79,23 @@ internal static class ReplicaReports
             Request.NewStandby when ReplicaHosts.ChooseStandby(turn.State, volume) is { } standby
                 && Arbiter.ReplaceStandby(pairing, node, epoch, standby.Id) is { } next =>
                 new(volume.With(next, ReplicaHosts.ReplicaOn(standby))) { Secret = turn.Ids.NextId() },
-            Request.PhaseDone when isOwner && volume.Phase != Phase.InUse => new(volume.NextEpoch()) { Phase = volume.Phase + 1 },
+            // The next standby cannot be had any more, so the owner returns to the present one.
+            Request.NewStandby when isOwner && volume.NextStandbyId.Length > 0 => new(volume.NextEpoch()) { NextStandbyId = "" },
+            Request.PhaseDone when isOwner && volume.Phase != Phase.InUse => new(volume.NextEpoch()) { Phase = After(volume.Phase) },
             Request.Grown when isOwner && volume.FilesystemSize < volume.Size => new(volume.NextEpoch()) { FilesystemSize = volume.Size },
             Request.None when !isOwner && NeedsHandOver(turn.State, volume) => With(Arbiter.HandOver(pairing)),
+            Request.None when isOwner && volume is { HasData: true, NextStandbyId: "" } && !turn.State.Nodes.ContainsKey(pairing.Standby)
+                && ReplicaHosts.ChooseStandby(turn.State, volume) is { } next => new(volume.NextEpoch()) { NextStandbyId = next.Id },
             _ => null,
         };
     }
+
+    private static Phase After(Phase phase) => phase switch
+    {
+        Phase.Creating => Phase.Filling,
+        Phase.Filling => Phase.InUse,
+        _ => Phase.Removed,
+    };
 
     /// <summary>The standby has just shown that it is alive and connected.</summary>
     private static bool NeedsHandOver(ClusterState state, ReplicatedVolume volume) =>

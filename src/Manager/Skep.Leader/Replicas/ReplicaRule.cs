@@ -43,8 +43,10 @@ public sealed class ReplicaRule(RestartSupervisor restarts) : IRule
                 foreach (var mounted in mounts.Select(mount => ReplicaTasks.VolumeOf(_state, mount)).OfType<ReplicatedVolume>())
                     _names.Add(mounted.Name);
                 break;
-            case NodeChange { New: null }:
-                _mayHaveEnded |= _state.Replicas.Count > 0;
+            case NodeChange node when _state.Replicas.Count > 0:
+                _mayHaveEnded |= node.New is null;
+                foreach (var kept in _state.Replicas.Values.Where(one => one.Standby.NodeId == node.Either.Id))
+                    _names.Add(kept.Name);
                 break;
             case ConfigChange config:
                 NoteRecord(config.Old);

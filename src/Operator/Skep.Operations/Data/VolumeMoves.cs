@@ -38,7 +38,9 @@ public static class VolumeMoves
         if (all.Faults.Count > 0)
             throw new CommandException("not all data can move, so nothing was changed") { Details = all.Faults };
         var guard = DataGuards.Create(ssh: null, abandoned);
-        var moved = all.Plans.SelectMany(plan => plan.Volumes).Select(volume => volume.Source).ToHashSet();
+        var replicas = await ReplicaMoves.PlanEmptyingAsync(session, all.Node, to is null ? null : all.Others[0], cancellation);
+        var moved = all.Plans.SelectMany(plan => plan.Volumes).Select(volume => volume.Source)
+            .Concat(replicas.Select(move => move.Volume)).ToHashSet();
         var costs = await guard.CostsAsync(session.Api, new Dictionary<string, NodeAction> { [all.Node.ID] = NodeAction.Drain },
             cancellation);
         DataGuards.Report(guard, [.. costs.Select(cost => cost.Without(moved))], session.IsDryRun, session.Operation.Errors);
@@ -48,6 +50,7 @@ public static class VolumeMoves
             session.Report($"activate  {name}  until its data is copied. Tasks can start there meanwhile");
         foreach (var plan in all.Plans)
             Show(session, plan);
+        replicas.ForEach(move => session.Report($"{move}"));
         if (all.HasBackups)
             session.Report(
                 $"note: {name} stores backups of other nodes, which stay there. "
@@ -57,6 +60,7 @@ public static class VolumeMoves
         session.Report($"drain  {name}");
         if (!session.Proceed(all.Plans))
             return;
+        await ReplicaMoves.RunAsync(session, replicas, "skep node empty", cancellation);
         Task MoveOneAsync(MovePlan plan, bool isLast) => MoveAsync(session, plan, replaces, cancellation);
         await all.EmptyAsync(session.Api, plan => all.PlaceAsync(session.Context, plan, MoveOneAsync, cancellation), cancellation);
         await new NodeDrain(session.Api, guard, session.Operation.Clock, session.Report)

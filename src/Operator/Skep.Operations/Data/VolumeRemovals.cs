@@ -40,7 +40,8 @@ public static class VolumeRemovals
         async Task<VolumeRecord> ReadAsync() => (await store.ReadAllAsync(cancellation)).GetValueOrDefault(volume)
             ?? throw new CommandException($"Skep has no record of which node has the volume {volume}. See: skep volume ls");
         var record = await ReadAsync();
-        Client.Objects.ReplicaClient.RequirePlain(record);
+        if (record.IsReplicated)
+            throw new CommandException($"{volume} is replicated, so the managers keep its record. To delete it: skep volume rm {volume}");
         if (await api.PreviewAsync(new() { Configs = [Planning.Checks.RoleChecks.RecordOf(volume)] }, cancellation)
             is { NeedsAdmin: true })
             throw new CommandException($"{volume} is not your project's. As an admin, run: skep volume forget {volume}");

@@ -127,6 +127,8 @@ public static class DownOperation
                 : plan.Cluster.Permit.IsConfined ? "its backups stay, if it has any" : "no backup";
             if (volume.KeptBecause is { } reason)
                 yield return $"keep    volume {volume.Name}  ({reason})";
+            else if (volume.IsReplicated)
+                yield return $"DELETE  volume {volume.Name}  with both replicated copies  ({backup})";
             else if (volume.Copies.Count > 0)
                 yield return $"DELETE  volume {volume.Name}  on {nodes}  "
                     + $"({(volume.IsShipped ? "a copy of project files" : backup)})";

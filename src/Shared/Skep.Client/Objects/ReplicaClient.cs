@@ -13,19 +13,16 @@ public sealed class ReplicaClient(DockerApi api)
     public Task MoveAsync(string volume, string nodeId, bool force, CancellationToken cancellation) =>
         SendAsync(volume, "move", new() { NodeID = nodeId, Force = force }, cancellation);
 
+    public Task ReplaceStandbyAsync(string volume, string nodeId, CancellationToken cancellation) =>
+        SendAsync(volume, "move", new() { StandbyID = nodeId }, cancellation);
+
+    /// <summary>Deletes both copies. The record stays, as that of a plain volume without data.</summary>
+    public Task DiscardAsync(string volume, CancellationToken cancellation) =>
+        SendAsync(volume, "remove", new() { Discard = true }, cancellation);
+
     /// <param name="force">Whether the data stays in the hosts' files, instead of being copied to a plain volume.</param>
     public Task RemoveAsync(string volume, bool force, CancellationToken cancellation) =>
         SendAsync(volume, "remove", new() { Force = force }, cancellation);
-
-    /// <exception cref="CommandException">The volume is replicated.</exception>
-    public static void RequirePlain(VolumeRecord? record)
-    {
-        if (record?.IsReplicated == true)
-        {
-            throw new CommandException($"{record.Volume} is replicated, so nothing was changed. First deploy its project without "
-                + $"{ReplicaLabels.ComposeKey}, which makes it a plain volume");
-        }
-    }
 
     /// <returns>Null unless the volume is replicated.</returns>
     public async Task<ReplicationStatus?> StatusAsync(string volume, CancellationToken cancellation) => ReplicationStatus.Parse(

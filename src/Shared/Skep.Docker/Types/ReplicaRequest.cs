@@ -10,4 +10,5 @@ public sealed class ReplicaRequest
     public string NodeID { get; set; } = "";
     public string StandbyID { get; set; } = "";
     public bool Force { get; set; }
+    public bool Discard { get; set; }
 }

@@ -6,6 +6,7 @@ namespace Skep.View.Health;
 internal static class ReplicaConditions
 {
     private static readonly Cause s_singleCopy = new("single-copy");
+    private static readonly Cause s_unfitStandby = new("unfit-standby");
     private static readonly Cause s_error = new("replica-error");
 
     public static IEnumerable<Condition> Judge(HealthFacts facts) =>
@@ -20,8 +21,11 @@ internal static class ReplicaConditions
         select Condition.Of("replication", volume.Record.Volume, service?.Application ?? "", problem is null ? [] : [problem], doubt: null,
             $"On {volume.Record.Hostname}, {volume.Status}.", facts.Now);
 
-    public static List<string> NamesIn(IEnumerable<ConfigRow> configs) =>
-        [.. configs.Select(VolumeOf).OfType<Replicated>().Select(volume => volume.Record.Volume)];
+    public static IEnumerable<ReplicaRow> RowsIn(IEnumerable<ConfigRow> configs) =>
+        from volume in configs.Select(VolumeOf).OfType<Replicated>()
+        let status = volume.Status
+        orderby volume.Record.Volume
+        select new ReplicaRow(volume.Record.Volume, volume.Record.Hostname, status.Standby, status.StateName, status.Percent, $"{status}");
 
     /// <returns>Null unless the volume is replicated, and keeps the service waiting.</returns>
     public static Problem? WaitOf(string volume, ServiceRow service, IEnumerable<ConfigRow> configs, IReadOnlyList<NodeRow> nodes) =>
@@ -64,10 +68,19 @@ internal static class ReplicaConditions
                 ? Remedy.Of($"start {status.Standby}, which loses nothing").Then(Choose(owner))
                 : $"if this lasts, check {owner} and {status.Standby} with {agents}"),
             ReplicationState.Resyncing => Single(
-                $"{name} has a single copy, on {owner}, until {status.Standby} is resynchronised.", Remedy.None),
+                $"{name} has a single copy, on {owner}, until {status.Standby} is resynchronised ({status.Percent} %).", Remedy.None),
             ReplicationState.Single => Single($"{name} has a single copy, on {owner}, so it would not survive the loss of that host.",
                 $"bring {status.Standby} back, or repair its disk or link. After 10 minutes, another host with "
                 + $"'{ReplicaLabels.FileKey}: true' becomes the standby"),
+            _ when status.Obstacle != StandbyObstacle.None => new(s_unfitStandby, Severity.Warning, subject,
+                $"The services of {name} would not survive the loss of {owner}, because the standby {status.Standby} "
+                + $"{ReplicationStatus.Describe(status.Obstacle)}.",
+                status.Obstacle switch
+                {
+                    StandbyObstacle.NotActive => Run.AsAdmin($"docker node update --availability active {status.Standby}"),
+                    StandbyObstacle.Removed => Remedy.Of($"add a host with '{ReplicaLabels.FileKey}: true', which becomes the standby"),
+                    _ => Remedy.Of($"change the services, or {status.Standby}'s labels or other tasks"),
+                }),
             _ when error.Length > 0 => new(s_error, Severity.Warning, subject,
                 $"A host of {name} reports an error.{error}", $"check that host with {agents}"),
             _ => null,

@@ -1,9 +1,11 @@
+using Skep.Client;
 using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
+using Skep.Stacks.Nodes;
 using Xunit;
 
 namespace Skep.UnitTests.Planning;
@@ -17,6 +19,7 @@ public sealed class ReplicaPlanTests : PlanFixture
     private static readonly WantedService s_db = Placed(s_plain, ReplicaLabels.OnHosts);
 
     private readonly Dictionary<string, ReplicationStatus> _replications = [];
+    private readonly Dictionary<(string, string), TimeSpan?> _roundTrips = [];
 
     public ReplicaPlanTests()
     {
@@ -24,6 +27,10 @@ public sealed class ReplicaPlanTests : PlanFixture
             (node.Spec.Labels![ReplicaLabels.Host], node.Spec.Labels[ReplicaLabels.Address]) = ("true", "198.18.0.1");
         Nodes[0].Spec.Role = SwarmRole.Manager;
     }
+
+    private ReplicaMovePlan Moves => new(Records["data"], _replications["data"], Nodes, Services);
+
+    private string Third => Nodes[2].Description.Hostname;
 
     [Fact]
     public void An_existing_volume_is_converted_where_it_is_and_its_service_loses_the_pin()
@@ -41,6 +48,7 @@ public sealed class ReplicaPlanTests : PlanFixture
     [InlineData("one host", "needs a second active host")]
     [InlineData("two sites", "needs a second active host")]
     [InlineData("constraint", "needs a second active host")]
+    [InlineData("reservation", "needs a second active host")]
     [InlineData("another volume", "db also mounts logs")]
     [InlineData("global", "db is a global service")]
     public void What_could_not_fail_over_is_refused(string cause, string reason)
@@ -52,10 +60,61 @@ public sealed class ReplicaPlanTests : PlanFixture
             case "one host": Nodes[1].Spec.Labels!.Clear(); break;
             case "two sites": Nodes[1].Spec.Labels!["site"] = "ams"; break;
             case "constraint": service = Placed(s_plain, "node.hostname==w1"); break;
+            case "reservation":
+                service = With(s_db, spec => spec.TaskTemplate.Resources = new() { Reservations = new() { MemoryBytes = 1024 * GiB } });
+                break;
             case "another volume": service = Wanted("db", "data", "logs"); break;
             default: service = With(s_db, spec => spec.Mode = new() { Global = new() }); break;
         }
         Assert.Contains(reason, Refusal(PlanOf(GiB, service)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0.3, false)]
+    [InlineData(12, true)]
+    public void A_slow_link_gets_a_warning(double milliseconds, bool isSlow)
+    {
+        Deploy(s_plain);
+        _roundTrips[("n1", "n2")] = TimeSpan.FromMilliseconds(milliseconds);
+        var plan = PlanOf(GiB, s_db);
+        Assert.Empty(plan.Refusals);
+        Assert.Equal(isSlow, plan.Findings.Any(finding => finding.Text.Contains("round trip of 12.0 ms", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void A_move_elsewhere_than_to_the_standby_first_replaces_that()
+    {
+        Replicate();
+        Assert.Empty(Moves.MoveTo(Nodes[0]));
+        Assert.Equal("HandOver w1 w2", Show(Moves.MoveTo(Nodes[1])));
+        Assert.Contains("replicated-volumes: true", Assert.Throws<CommandException>(() => Moves.MoveTo(Nodes[2])).Message,
+            StringComparison.Ordinal);
+        AddThirdHost();
+        Assert.Equal($"ReplaceStandby w2 {Third}, HandOver w1 {Third}", Show(Moves.MoveTo(Nodes[2])));
+    }
+
+    [Fact]
+    public void An_emptied_node_keeps_a_copy_only_if_no_other_host_can_have_it()
+    {
+        Replicate();
+        Assert.Empty(Moves.Leave(Nodes[2], to: null));
+        Assert.Equal("HandOver w1 w2, KeepStandby w1 w1", Show(Moves.Leave(Nodes[0], to: null)));
+        AddThirdHost();
+        Assert.Equal($"HandOver w1 w2, ReplaceStandby w1 {Third}", Show(Moves.Leave(Nodes[0], to: null)));
+        Assert.Equal($"ReplaceStandby w2 {Third}", Show(Moves.Leave(Nodes[1], to: null)));
+        Assert.Equal($"ReplaceStandby w2 {Third}, HandOver w1 {Third}, ReplaceStandby w1 w2", Show(Moves.Leave(Nodes[0], Nodes[2])));
+    }
+
+    [Fact]
+    public void A_copy_that_may_lack_writes_is_used_only_on_request_and_while_the_owner_is_lost()
+    {
+        Replicate();
+        _replications["data"] = _replications["data"] with { State = ReplicationState.Single };
+        Assert.Throws<CommandException>(() => Moves.Use(Nodes[1]));
+        Nodes[0].Status.State = NodeState.Down;
+        Assert.Throws<CommandException>(() => Moves.MoveTo(Nodes[1]));
+        Assert.Throws<CommandException>(() => Moves.Use(Nodes[2]));
+        Assert.Equal("Force w1 w2", Show(Moves.Use(Nodes[1])));
     }
 
     [Fact]
@@ -104,6 +163,11 @@ public sealed class ReplicaPlanTests : PlanFixture
         Assert.Contains("data is replicated. First move it to its standby: skep volume move data NODE", refusal!.Value.Details);
     }
 
+    private static string Show(List<ReplicaMove> moves) =>
+        string.Join(", ", moves.Select(move => $"{move.Kind} {move.From} {move.Target}"));
+
+    private void AddThirdHost() => (Nodes[2].Spec.Labels, Nodes[2].Spec.Availability) = (Nodes[1].Spec.Labels, "active");
+
     private void Replicate()
     {
         Apply(PlanOf(GiB, s_db));
@@ -111,7 +175,8 @@ public sealed class ReplicaPlanTests : PlanFixture
         _replications["data"] = new(ReplicationState.InSync, GiB, "n2", "w2");
     }
 
-    private ClusterFacts Facts(Permit? permit) => Cluster with { Replications = _replications, Permit = permit ?? Permit.All };
+    private ClusterFacts Facts(Permit? permit) =>
+        Cluster with { Replications = _replications, RoundTrips = _roundTrips, Permit = permit ?? Permit.All };
 
     /// <param name="size">0 for a file without x-replicated.</param>
     private DeployPlan PlanOf(long size, WantedService service, Permit? permit = null) => Planner.Plan(

@@ -123,11 +123,13 @@ internal sealed class RandomFaults(ReplicaCluster cluster, int seed)
 
     private void Move(string node)
     {
-        cluster.Note($"{node} is drained, or a move to it is asked for");
+        cluster.Note($"{node} is drained, or is to become the owner or the standby");
         try
         {
             if (_random.Next(3) == 0)
                 cluster.Leader.SetAvailability(node, NodeSpec.Types.Availability.Drain);
+            else if (cluster.Volume.ReplicaOn(node) is null)
+                cluster.Leader.Call<ReplicatedVolume>(new MoveReplicaRequest { Name = ReplicaCluster.Name, StandbyId = node });
             else
                 cluster.Leader.Call<ReplicatedVolume>(new MoveReplicaRequest { Name = ReplicaCluster.Name, NodeId = node });
         }

@@ -70,6 +70,73 @@ public sealed class ReplicatedVolumeTests
     }
 
     [Fact]
+    public void Each_new_standby_gets_ten_minutes_to_connect()
+    {
+        _cluster.CutOff.UnionWith(["b", "c"]);
+        _cluster.RunUntil(() => _cluster.Status!.Standby == "c", seconds: 700);
+        Assert.InRange(_cluster.RunUntil(() => _cluster.Status!.Standby == "b", seconds: 700), 590, 620);
+    }
+
+    [Theory]
+    [InlineData("request")]
+    [InlineData("removal")]
+    public void The_standby_is_replaced_at_once_and_the_service_keeps_running(string cause)
+    {
+        var task = Assert.Single(Leader.RunningTasksOf(_cluster.Service)).Id;
+        if (cause == "request")
+            ReplaceStandby("c");
+        else
+            Leader.Call<RemoveNodeResponse>(new RemoveNodeRequest { NodeId = "b", Force = true });
+        _cluster.RunUntil(() => _cluster.Status!.Standby == "c" && _cluster.IsWhole, seconds: 15);
+        Assert.Equal((task, false), (Assert.Single(Leader.RunningTasksOf(_cluster.Service)).Id, _cluster.Status!.IsReplacing));
+    }
+
+    [Fact]
+    public void The_owner_returns_to_its_standby_if_the_next_one_is_drained_meanwhile()
+    {
+        ReplaceStandby("c");
+        Leader.SetAvailability("c", NodeSpec.Types.Availability.Drain);
+        _cluster.RunUntil(() => _cluster.IsWhole, seconds: 15);
+        Assert.Equal("b", _cluster.Status!.Standby);
+        Assert.Contains("c cannot take", Assert.Throws<ControlException>(() => ReplaceStandby("c")).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(StandbyObstacle.NotActive)]
+    [InlineData(StandbyObstacle.Constraints)]
+    [InlineData(StandbyObstacle.NoRoom)]
+    public void A_standby_that_could_not_run_the_service_is_a_problem_and_gets_no_move(StandbyObstacle obstacle)
+    {
+        Leader.UpdateNode("a", node => node.Description.Resources = new() { MemoryBytes = 1000 << 20 });
+        Leader.UpdateNode("b", node => node.Description.Resources = new() { MemoryBytes = 500 << 20 });
+        if (obstacle == StandbyObstacle.NotActive)
+            Leader.SetAvailability("b", NodeSpec.Types.Availability.Drain);
+        else if (obstacle == StandbyObstacle.Constraints)
+            Leader.UpdateService(_cluster.Service, spec => spec.Task.Placement.Constraints.Add("node.labels.disk==ssd"));
+        else
+            Leader.UpdateService(_cluster.Service, spec => spec.Task.Resources = new() { Reservations = new() { MemoryBytes = 6 << 27 } });
+        _cluster.Run(30);
+        Assert.Equal(obstacle, _cluster.Status!.Obstacle);
+        Assert.Contains(Leader.Picture.HealthReport.Problems, problem => problem.Cause.Name == "unfit-standby");
+        Assert.Throws<ControlException>(() => Leader.Call<ReplicatedVolume>(new MoveReplicaRequest { Name = Name, NodeId = "b" }));
+    }
+
+    [Fact]
+    public void A_volume_that_no_service_uses_is_deleted_without_a_copy_also_on_a_host_that_returns()
+    {
+        var discard = new UnreplicateVolumeRequest { Name = Name, Discard = true };
+        Assert.Throws<ControlException>(() => Leader.Call<ReplicatedVolume>(discard));
+        Leader.Call<RemoveServiceResponse>(new RemoveServiceRequest { ServiceId = _cluster.Service });
+        _cluster.PowerOff("b");
+        Leader.Call<ReplicatedVolume>(discard);
+        _cluster.Run(60);
+        _cluster.PowerOn("b");
+        _cluster.RunUntil(() => Leader.State.Replicas.Count == 0, seconds: 30);
+        Assert.All([_cluster["a"], _cluster["b"]], host => Assert.Single(host.Actions, CopyAction.Delete));
+        Assert.DoesNotContain(CopyAction.CopyOut, _cluster["a"].Actions);
+    }
+
+    [Fact]
     public void A_standby_that_lacks_writes_waits_for_a_person_who_is_told_both_choices()
     {
         _cluster.PowerOff("b");
@@ -220,6 +287,8 @@ public sealed class ReplicatedVolumeTests
         Assert.True(VolumeRecord.Parse(_cluster.Record)!.IsMissing);
         Assert.DoesNotContain(CopyAction.Delete, _cluster.Hosts.SelectMany(host => host.Actions));
     }
+
+    private void ReplaceStandby(string node) => Leader.Call<ReplicatedVolume>(new MoveReplicaRequest { Name = Name, StandbyId = node });
 
     private ReplicaAnswer Report(string node, AgentRequest request) => Leader.Call<ReplicaAnswer>(
         new ReplicaReport { VolumeId = _cluster.Id, NodeId = node, Epoch = _cluster.Volume.Epoch, Request = request, Status = new() });

@@ -9,9 +9,9 @@ internal sealed class ReplicaEndpoints(SwarmAccess swarm)
         .Map("POST", "/skep/replicas/{name}/update", context => CallAsync(context, (name, body) =>
             new Wire.ReplicateVolumeRequest { Name = name, Size = body.Size, OwnerId = body.NodeID, StandbyId = body.StandbyID }))
         .Map("POST", "/skep/replicas/{name}/move", context => CallAsync(context, (name, body) =>
-            new Wire.MoveReplicaRequest { Name = name, NodeId = body.NodeID, Force = body.Force }))
+            new Wire.MoveReplicaRequest { Name = name, NodeId = body.NodeID, StandbyId = body.StandbyID, Force = body.Force }))
         .Map("POST", "/skep/replicas/{name}/remove", context => CallAsync(context, (name, body) =>
-            new Wire.UnreplicateVolumeRequest { Name = name, Force = body.Force }));
+            new Wire.UnreplicateVolumeRequest { Name = name, Force = body.Force, Discard = body.Discard }));
 
     private async Task CallAsync(ApiContext context, Func<string, Types.ReplicaRequest, IMessage> requestOf)
     {
