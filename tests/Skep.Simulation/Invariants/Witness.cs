@@ -76,6 +76,7 @@ internal sealed class Witness(World world)
         ServiceChange { New: { } service } => $"service {service.Spec.Annotations.Name}: spec {service.SpecVersion.Index}, replicas {service.Spec.Replicated?.Replicas}, update {service.UpdateStatus?.State} ({service.UpdateStatus?.Message})",
         ServiceChange { Old: { } service } => $"service {service.Spec.Annotations.Name} is removed",
         NodeChange { New: { } node } => $"node {node.Id}: {node.Status.State} ({node.Status.Message}), {node.Spec.Availability}",
+        ReplicaChange { New: { } volume } => $"volume: {volume.State} on {volume.Owner.NodeId} and {volume.Standby.NodeId}, {volume.Epoch}",
         _ => change.GetType().Name,
     };
 

@@ -38,6 +38,8 @@ internal sealed class StateHash
             Put($"namespace {space.Id}", space);
         foreach (var token in state.Tokens.Values)
             Put($"token {token.Id}", token);
+        foreach (var volume in state.Replicas.Values)
+            Put(volume.Id, volume);
         foreach (var record in state.ErrandRecords.Values)
             Put($"errand {record.Id}", record);
         foreach (var session in state.Sessions.Values)
@@ -58,6 +60,7 @@ internal sealed class StateHash
                 case NodeChange node: Put((node.New ?? node.Old)!.Id, node.New); break;
                 case TokenChange token: Put($"token {token.Either.Id}", token.New); break;
                 case NamespaceChange space: Put($"namespace {space.Either.Id}", space.New); break;
+                case ReplicaChange volume: Put(volume.Either.Id, volume.New); break;
                 case ErrandRecordChange record: Put($"errand {record.Either.Id}", record.New); break;
                 case SessionChange session: Put($"session {(session.New ?? session.Old)!.NodeId}", session.New); break;
                 case ServiceChange service: Put((service.New ?? service.Old)!.Id, service.New); break;

@@ -11,18 +11,8 @@ using Xunit;
 
 namespace Skep.UnitTests.Replication;
 
-/// <summary>A safety rule that is left out, by giving the real agent or leader a false input.</summary>
-public enum AgentMutant
-{
-    None,
-    TrustsRestartedCopy,
-    TrustsOldImage,
-    TrustsRestoredCluster,
-    GrantsWithoutLeader,
-}
-
 /// <summary>The real leader and three real agents, around <see cref="DrbdModel"/> and a database that writes every second.</summary>
-internal sealed class ReplicaCluster
+internal sealed class ReplicaCluster : DrbdHosts
 {
     public const string Name = "shop_data";
 
@@ -35,9 +25,8 @@ internal sealed class ReplicaCluster
 
     /// <summary>It returns with the volume in use and in sync, on a with the standby b.</summary>
     public ReplicaCluster(AgentMutant mutant = AgentMutant.None)
+        : base(mutant)
     {
-        Mutant = mutant;
-        Hosts = [.. ReplicaWorld.Nodes.Select(node => new SimulatedReplicaHost(this, node))];
         foreach (var id in (string[])["second", "third"])
         {
             var manager = new Skep.State.Manager(Leader.State.Managers["manager"]) { Id = id, RaftId = (ulong)id.Length };
@@ -61,13 +50,7 @@ internal sealed class ReplicaCluster
         RunUntil(() => IsWhole, seconds: 60);
     }
 
-    public AgentMutant Mutant { get; }
-
     public LoopHarness Leader { get; } = new(ManagerRules.Create);
-
-    public IReadOnlyList<SimulatedReplicaHost> Hosts { get; }
-
-    public ReplicaWorld World { get; set; } = new(new(), new(), new(), new("a", "b", PairState.Single, 1, 1));
 
     public string Id { get; } = "";
 
@@ -80,32 +63,20 @@ internal sealed class ReplicaCluster
 
     public ReplicationStatus? Status => ReplicationStatus.Parse(Record);
 
-    /// <summary>Hosts whose links to both others are cut.</summary>
-    public HashSet<string> CutOff { get; } = [];
-
     /// <summary>Runs while a report or its answer is on its way, and says whether that is lost.</summary>
     public Func<bool> InTransit { get; set; } = () => false;
 
     /// <summary>Reports whose agent has given up. They may still arrive.</summary>
     public List<ReplicaReport> Delayed { get; } = [];
 
-    public int Writes { get; private set; }
-
-    /// <summary>Whether the last second's write was acknowledged by a running task.</summary>
-    public bool IsWriting { get; private set; }
-
     public bool IsWhole => IsWriting && Status?.State == ReplicationState.InSync && World.Link is not null;
-
-    /// <summary>The first promise that was broken.</summary>
-    public string? Violation { get; private set; }
 
     public string Trace => string.Join('\n', _trace.TakeLast(60).Append($"{World}").Append($"{Status}"));
 
-    public SimulatedReplicaHost this[string node] => Hosts.Single(host => host.Node == node);
+    public override void Note(string line) => _trace.Add($"{_time.GetUtcNow():HH:mm:ss} {line}");
 
-    public void Note(string line) => _trace.Add($"{_time.GetUtcNow():HH:mm:ss} {line}");
-
-    public bool RunsTask(string node) => Leader.TasksOf(Service).Any(task => task.NodeId == node && task.State == Wire.TaskState.Running);
+    public override bool RunsTask(string node) =>
+        Leader.TasksOf(Service).Any(task => task.NodeId == node && task.State == Wire.TaskState.Running);
 
     public void PowerOff(string node)
     {
@@ -139,26 +110,8 @@ internal sealed class ReplicaCluster
         Leader.Emit(new Mutation { PutReplicatedVolume = restored });
     }
 
-    /// <returns>Null if the agent gets no answer.</returns>
-    public ReplicaAnswer? Deliver(SimulatedReplicaHost host, ReplicaReport report)
-    {
-        report = new(report) { NodeId = host.Node };
-        if (!host.ReachesManagers)
-        {
-            return Mutant == AgentMutant.GrantsWithoutLeader && host.Stored is { } stored
-                ? new() { Volume = stored.Volume, IsGranted = report.Request == ReplicaReport.Types.Request.Grant }
-                : null;
-        }
-        if (InTransit())
-        {
-            Delayed.Add(report);
-            return null;
-        }
-        var answer = Leader.Call<ReplicaAnswer>(report).Clone();
-        if (Mutant == AgentMutant.TrustsOldImage)
-            answer.Volume?.ReplicaOn(host.Node)?.Status.Serial = 0;
-        return InTransit() ? null : answer;
-    }
+    public override Task<ReplicaAnswer?> DeliverAsync(SimulatedReplicaHost host, ReplicaReport report) =>
+        System.Threading.Tasks.Task.FromResult(host.ReachesManagers ? Deliver(host, report) : null);
 
     /// <returns>The seconds that it took.</returns>
     public int RunUntil(Func<bool> isDone, int seconds)
@@ -192,43 +145,18 @@ internal sealed class ReplicaCluster
         }
     }
 
-    /// <summary>Links break and form, and whatever has the device mounted writes.</summary>
-    public void RunKernels()
+    private ReplicaAnswer? Deliver(SimulatedReplicaHost host, ReplicaReport report)
     {
-        bool CanMeet(SimulatedReplicaHost one, SimulatedReplicaHost other) => one.Connecting is { } ours && other.Connecting is { } theirs
-            && ours.Secret == theirs.Secret && !CutOff.Contains(one.Node) && !CutOff.Contains(other.Node);
-        if (World.Link is var (first, second))
+        report = new(report) { NodeId = host.Node };
+        if (InTransit())
         {
-            World = !CanMeet(this[first], this[second]) ? DrbdModel.Disconnect(World, first)
-                : DrbdModel.FinishSync(World, first) ?? DrbdModel.FinishSync(World, second) ?? World;
+            Delayed.Add(report);
+            return null;
         }
-        else if (Hosts.SelectMany((one, index) => Hosts.Skip(index + 1), (one, other) => (one, other))
-            .Where(pair => CanMeet(pair.one, pair.other)).ToList() is [var (one, other), ..])
-        {
-            Meet(one, other);
-        }
-        IsWriting = false;
-        foreach (var host in Hosts)
-        {
-            host.Fence();
-            if (host.IsServing && DrbdModel.Write(World, host.Node) is { } written)
-                (World, Writes, IsWriting) = (written, Writes + 1, IsWriting || RunsTask(host.Node));
-            Violation ??= Writes > 0 ? World.Violation : null;
-        }
-    }
-
-    private void Meet(SimulatedReplicaHost one, SimulatedReplicaHost other)
-    {
-        var met = one.Model.Disk == DiskState.Inconsistent && other.Model.Disk == DiskState.Inconsistent
-            ? World with { Link = (one.Node, other.Node) }
-            : DrbdModel.Connect(World, one.Node, other.Node, other.Connecting!.Value.Discards)
-                ?? DrbdModel.Connect(World, other.Node, one.Node, one.Connecting!.Value.Discards);
-        World = met ?? World;
-        foreach (var host in new[] { one, other })
-        {
-            host.Connecting = met is null ? null : host.Connecting!.Value with { Discards = false };
-            host.CurrentCall = met is null ? host.CurrentCall : null;
-        }
+        var answer = Leader.Call<ReplicaAnswer>(report).Clone();
+        if (Mutant == AgentMutant.TrustsOldImage)
+            answer.Volume?.ReplicaOn(host.Node)?.Status.Serial = 0;
+        return InTransit() ? null : answer;
     }
 
     private void Step(SimulatedReplicaHost host)

@@ -5,7 +5,7 @@ using Task = System.Threading.Tasks.Task;
 namespace Skep.UnitTests.Replication;
 
 /// <summary>A host for the real agent: its files, and what drbd.sh does to <see cref="DrbdModel"/>.</summary>
-internal sealed class SimulatedReplicaHost(ReplicaCluster cluster, string node) : ICopyHost
+internal sealed class SimulatedReplicaHost(DrbdHosts cluster, string node) : ICopyHost
 {
     private int _calls;
 
@@ -97,9 +97,10 @@ internal sealed class SimulatedReplicaHost(ReplicaCluster cluster, string node) 
         }
     }
 
-    public Task<ReplicaAnswer> ReportAsync(ReplicaReport report, CancellationToken cancellation) =>
-        cluster.Deliver(this, report) is { } answer ? Task.FromResult(answer)
-            : Task.FromException<ReplicaAnswer>(new ReplicaException("timeout"));
+    public async Task<ReplicaAnswer> ReportAsync(ReplicaReport report, CancellationToken cancellation) =>
+        await cluster.DeliverAsync(this, report) ?? (cluster.Mutant == AgentMutant.GrantsWithoutLeader && Stored is { } stored
+            ? new() { Volume = stored.Volume, IsGranted = report.Request == ReplicaReport.Types.Request.Grant }
+            : throw new ReplicaException("timeout"));
 
     public void Log(string line) => cluster.Note($"{node}: {line}");
 
