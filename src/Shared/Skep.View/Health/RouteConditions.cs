@@ -19,6 +19,9 @@ internal sealed class RouteConditions(
     /// <summary>A database is away so long when it is updated or backed up.</summary>
     private static readonly TimeSpan s_restart = TimeSpan.FromSeconds(25);
 
+    /// <summary>A task that starts this soon after a drain was moved by it.</summary>
+    private static readonly TimeSpan s_move = TimeSpan.FromMinutes(2);
+
     private readonly Dictionary<string, RequestFailure> _requests =
         (proxy.IsFresh ? addresses.Probes!.Requests : []).ToDictionary(failure => failure.Service + suffix);
 
@@ -219,11 +222,12 @@ internal sealed class RouteConditions(
     /// <param name="since">When its requests began to fail.</param>
     private bool IsRestarting(ServiceRow service, DateTimeOffset since)
     {
-        var drained = facts.Nodes.Where(node => node.Availability == "drain" && since - node.Since < s_restart).Min(node => node.Since);
+        bool WasMoved(TaskRow task) => since - task.Since < s_restart
+            && facts.Nodes.Any(node => node.Availability == "drain" && task.Since > node.Since && task.Since - node.Since < s_move);
         bool IsRestarted(ServiceRow other) => facts.Data.Paused(other.Id) is not null
             || (other.Wanted > 0 && (other.Update == "updating" || facts.Now - other.UpdatedAt < s_restart));
         return facts.Applications[service.Application].Any(other => !other.IsJob
-            && ((other.Id != service.Id && IsRestarted(other)) || facts.RunningTasks(other).Any(task => task.Since > drained)));
+            && ((other.Id != service.Id && IsRestarted(other)) || facts.RunningTasks(other).Exists(WasMoved)));
     }
 
     /// <summary>A server that answers with errors often lacks its database.</summary>

@@ -137,7 +137,9 @@ public sealed class PlaceTests
 
     [Theory]
     [InlineData(12, 9, 6, false)]
+    [InlineData(45, 9, 6, false)]
     [InlineData(40, 37, 34, true)]
+    [InlineData(60, 57, 6, true)]
     [InlineData(12, 600, 6, true)]
     [InlineData(600, 9, 6, true)]
     public void Requests_that_fail_while_a_drain_moves_the_task_are_not_blamed_on_the_new_one(
