@@ -167,10 +167,13 @@ public sealed partial class SampleCluster
         return Change(EdgeNames.Edge, edge => edge with { Running = edge.Running - 1, Wanted = edge.Wanted - 1 });
     }
 
-    public SampleCluster Drained(string name, DateTimeOffset at)
+    /// <summary>Its first task is new, and the one before it has ended on another node.</summary>
+    public SampleCluster Replaced(string service, DateTimeOffset at, TaskState formerState)
     {
-        Node(name, availability: "drain");
-        _nodes[^1] = _nodes[^1] with { Since = at };
+        var id = _services.Single(row => row.Name == service).Id;
+        var (task, node) = (_tasks[id][0], _nodes.First(node => node.Id != _tasks[id][0].NodeId));
+        var former = task with { Id = NewId("t"), NodeId = node.Id, State = formerState, DesiredState = TaskState.Shutdown, Since = at };
+        _tasks[id] = [task with { Created = at, Since = at }, former, .. _tasks[id].Skip(1)];
         return this;
     }
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View.Health;
@@ -19,7 +20,7 @@ internal sealed class RouteConditions(
     /// <summary>A database is away so long when it is updated or backed up.</summary>
     private static readonly TimeSpan s_restart = TimeSpan.FromSeconds(25);
 
-    /// <summary>A task that starts this soon after a drain was moved by it.</summary>
+    /// <summary>A task that starts this soon after the end of another one is its replacement.</summary>
     private static readonly TimeSpan s_move = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<string, RequestFailure> _requests =
@@ -218,17 +219,20 @@ internal sealed class RouteConditions(
             : $"Requests to {service.Name} fail: {Describe(requests)}.");
     }
 
-    /// <summary>Whether a drain has just moved a task of its application, or another of those services is restarted on purpose.</summary>
+    /// <summary>Whether a task of its application has just moved, or another of those services is restarted on purpose.</summary>
     /// <param name="since">When its requests began to fail.</param>
     private bool IsRestarting(ServiceRow service, DateTimeOffset since)
     {
-        bool WasMoved(TaskRow task) => since - task.Since < s_restart
-            && facts.Nodes.Any(node => node.Availability == "drain" && task.Since > node.Since && task.Since - node.Since < s_move);
         bool IsRestarted(ServiceRow other) => facts.Data.Paused(other.Id) is not null
             || (other.Wanted > 0 && (other.Update == "updating" || facts.Now - other.UpdatedAt < s_restart));
-        return facts.Applications[service.Application].Any(other => !other.IsJob
-            && ((other.Id != service.Id && IsRestarted(other)) || facts.RunningTasks(other).Exists(WasMoved)));
+        return facts.Applications[service.Application]
+            .Any(other => !other.IsJob && ((other.Id != service.Id && IsRestarted(other)) || HasMoved(other, since)));
     }
+
+    /// <summary>Whether a task has replaced one that was shut down on another node without an update, as by a drain.</summary>
+    private bool HasMoved(ServiceRow service, DateTimeOffset since) => service.Update != "updating" && facts.RunningTasks(service)
+        .Exists(task => since - task.Since < s_restart && task.Created > service.UpdatedAt && facts.TasksOfService(service.Id).Any(old =>
+            old.State == TaskState.Shutdown && old.Name == task.Name && old.NodeId != task.NodeId && task.Since - old.Since < s_move));
 
     /// <summary>A server that answers with errors often lacks its database.</summary>
     private List<Problem> CausesInApplication(ServiceRow service, RequestFailure requests)

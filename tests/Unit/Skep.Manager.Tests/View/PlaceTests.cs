@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Skep.Docker;
 using Skep.Docker.Access;
 using Skep.Routes;
 using Skep.Sample;
@@ -136,17 +137,17 @@ public sealed class PlaceTests
     }
 
     [Theory]
-    [InlineData(12, 9, 6, false)]
-    [InlineData(45, 9, 6, false)]
-    [InlineData(40, 37, 34, true)]
-    [InlineData(60, 57, 6, true)]
-    [InlineData(12, 600, 6, true)]
-    [InlineData(600, 9, 6, true)]
-    public void Requests_that_fail_while_a_drain_moves_the_task_are_not_blamed_on_the_new_one(
-        int drainedFor, int runningFor, int failingFor, bool isProblem)
+    [InlineData(TaskState.Shutdown, 900, 9, 6, false)]
+    [InlineData(TaskState.Shutdown, 900, 37, 34, true)]
+    [InlineData(TaskState.Shutdown, 900, 57, 6, true)]
+    [InlineData(TaskState.Shutdown, 5, 9, 6, true)]
+    [InlineData(TaskState.Failed, 900, 9, 6, true)]
+    public void Requests_that_fail_while_a_task_moves_are_not_blamed_on_the_new_one(
+        TaskState former, int updatedFor, int runningFor, int failingFor, bool isProblem)
     {
         static DateTimeOffset Ago(int seconds) => SampleCluster.Morning.AddSeconds(-seconds);
-        var cluster = Scenes.Applications().Drained("old", Ago(drainedFor)).Restarted("shop_web", Ago(runningFor));
+        var cluster = Scenes.Applications().Change("shop_web", web => web with { UpdatedAt = Ago(updatedFor) })
+            .Replaced("shop_web", Ago(runningFor), former);
         cluster.Probes = cluster.Probes with { Requests = [new("shop_web", new(26, 6, 0), Ago(failingFor))] };
         Assert.Equal(isProblem, cluster.Overview.Problems.Any(problem => problem.Cause == Cause.RequestsFail));
         Assert.NotEqual(Condition.Good, cluster.Overview.Health);
