@@ -56,8 +56,9 @@ public sealed class VolumeAccess(VolumeContext context) : IVolumeAccess
     {
         try
         {
-            await using var helper = await Helper.StartAsync(context, new(node), cancellation);
-            return await helper.AskAsync(new HelperRequest.Ping(address), cancellation, $"measuring the link to {address}");
+            return context.Program is { } program
+                ? await RoundTrip.FromAsync(context, await program(cancellation), node, address, cancellation)
+                : null;
         }
         catch (Exception e) when (e is CommandException or IOException)
         {

@@ -7,11 +7,9 @@ namespace Skep.Volumes;
 public sealed record VolumeContext
 {
     /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-    /// <param name="program">Called once, before the first helper starts.</param>
+    /// <param name="program">Called before the first helper or job starts.</param>
     public VolumeContext(DeployContext deploy, string? host, Func<CancellationToken, Task<VolumeProgram>> program)
-        : this(deploy, new HelperServices(deploy, host, program))
-    {
-    }
+        : this(deploy, new HelperServices(deploy, host, program)) => Program = program;
 
     internal VolumeContext(DeployContext deploy, IHelperHost helpers) => (Deploy, Helpers) = (deploy, helpers);
 
@@ -27,6 +25,9 @@ public sealed record VolumeContext
     internal TimeProvider Clock => Deploy.Clock;
 
     internal IHelperHost Helpers { get; }
+
+    /// <summary>Null in a simulation.</summary>
+    internal Func<CancellationToken, Task<VolumeProgram>>? Program { get; }
 
     /// <inheritdoc cref="IDeployProgress.Report"/>
     public void Report(string line) => Deploy.Progress.Report(line);

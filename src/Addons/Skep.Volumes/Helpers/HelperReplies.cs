@@ -71,7 +71,6 @@ internal sealed record UploadReport(Snapshot Snapshot, long Added);
 
 [JsonSerializable(typeof(HelperRequest))]
 [JsonSerializable(typeof(Done))]
-[JsonSerializable(typeof(TimeSpan))]
 [JsonSerializable(typeof(DiskReport))]
 [JsonSerializable(typeof(FolderReport))]
 [JsonSerializable(typeof(PassResult))]

@@ -14,7 +14,6 @@ namespace Skep.Volumes.Helpers;
 [JsonDerivedType(typeof(Inspect), nameof(Inspect))]
 [JsonDerivedType(typeof(LookAtFolder), nameof(LookAtFolder))]
 [JsonDerivedType(typeof(Identify), nameof(Identify))]
-[JsonDerivedType(typeof(Ping), nameof(Ping))]
 [JsonDerivedType(typeof(Send), nameof(Send))]
 [JsonDerivedType(typeof(Seed), nameof(Seed))]
 [JsonDerivedType(typeof(Receive), nameof(Receive))]
@@ -58,9 +57,6 @@ internal abstract record HelperRequest
 
     /// <returns>What <see cref="FolderReport.Id"/> says of the volume's directory.</returns>
     public sealed record Identify(string Volume) : HelperRequest<string>;
-
-    /// <returns>The round-trip time to the engine at that address.</returns>
-    public sealed record Ping(string Address) : HelperRequest<TimeSpan>;
 
     /// <summary>Connects to another helper, and from then on sends it what its <see cref="Receive"/> asks for.</summary>
     public sealed record Send(HelperAddress To) : HelperRequest<Done>;

@@ -65,8 +65,6 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return new HostRoot(VolumeProgram.Host).Look(look.Path, look.Creates);
             case Identify identify:
                 return HostRoot.IdOf(Disk.Look(DirectoryOf(identify.Volume).Path)!.Value);
-            case Ping ping:
-                return RoundTrip.MeasureAsync(new(System.Net.IPAddress.Parse(ping.Address), RoundTrip.EnginePort)).GetAwaiter().GetResult();
             case Receive receive:
                 return (_receiver ??= AcceptSource(receive.IsInPlace)).Pass(receive.IsLast, _progress);
             case Keep keep:

@@ -15,6 +15,9 @@ internal static class HelperCommands
     public static IEnumerable<Command> Create()
     {
         yield return new Command("look", "List the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
+        var address = new Argument<string>("ADDRESS") { Description = "Address of another node" };
+        yield return new Command("ping", "Print the round-trip time to another node.") { address }.Hide().Does(async (arguments, _) =>
+            Console.WriteLine(await RoundTrip.MeasureAsync(arguments.GetValue(address)!)));
         yield return FillCommands.CreateFill();
         yield return FillCommands.CreatePrune();
         // Release 0.2.0 starts its helpers by the other names, and is then told that this image is not its own.
