@@ -44,7 +44,13 @@ public sealed class ClusterStatusTests
     public void Nodes_and_services_are_counted()
     {
         var status = new ClusterStatus(Nodes, DockerObject.List<Service>("""[{"Spec":{"Name":"web"},"ServiceStatus":{"RunningTasks":5,"DesiredTasks":6}}]"""), [new("reporting faults", "", 2, "chat does not answer", null)], Addresses.None);
-        Assert.Equal("""{"nodes":2,"nodes_ready":1,"untrusted_nodes":0,"nodes_awaiting_approval":0,"managers":1,"leader":"h1","services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"whole":false,"paused":false,"repositories":[],"evictions_paused":false,"errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}""", StatusJson.Of(status).ToJsonString());
+        var expected = """
+            {"nodes":2,"nodes_ready":1,"untrusted_nodes":0,"nodes_awaiting_approval":0,"managers":1,"leader":"h1",
+            "services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"replicated_volumes":[],"whole":false,"paused":false,
+            "repositories":[],"evictions_paused":false,
+            "errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}
+            """;
+        Assert.Equal(expected.ReplaceLineEndings(""), StatusJson.Of(status).ToJsonString());
     }
 
     [Fact]
