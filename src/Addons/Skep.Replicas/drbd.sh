@@ -124,11 +124,7 @@ publish() {
 demote() { rm -f "$link"; drbdsetup secondary "$MINOR" 2>/dev/null || true; }
 
 # Prints the processes that have mounted the device. Those that only see the engine's mount of it do not count.
-users() {
-    grep -ls " 147:$MINOR " /proc/[0-9]*/mountinfo | while read -r file; do
-        if grep -s " 147:$MINOR " "$file" | grep -qvF "/$volume/_data "; then echo "$file" | cut -d/ -f3; fi
-    done
-}
+users() { grep -Hs " 147:$MINOR " /proc/[0-9]*/mountinfo | grep -vF "/$volume/_data " | cut -d/ -f3; }
 
 unmount() {
     folder=$DOCKER_ROOT/volumes/$volume/_data
