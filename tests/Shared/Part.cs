@@ -30,6 +30,8 @@ internal enum Part
     Proxy, // the reverse proxy with real programs and under load
     Replicas1, // a replicated volume under faults, in virtual machines
     Replicas2, // commands on a replicated volume, in virtual machines
+    Replicas3, // killed agents and commands, restores, and other databases on a replicated volume
+    Replicas4, // a replicated volume with a third host
     Rotation, // new keys for the API and the mesh, on whole machines
     Scale, // large simulated clusters, and managers under faults
     Tutorial, // the tutorial, the first deployment and the macOS archives

@@ -35,4 +35,13 @@ public sealed class GuestTests
     [Long(Part.Replicas2)]
     public Task A_replicated_volume_is_moved_backed_up_and_converted_back() =>
         LabScript.RunAsync("replicated", minutes: 90, "managers", "moves", "data");
+
+    [Fact]
+    [Long(Part.Replicas3)]
+    public Task A_replicated_volume_survives_interruptions_and_restores_and_holds_any_database() =>
+        LabScript.RunAsync("replicated", minutes: 90, "cost", "kills", "restores", "interruptions", "delete", "sqlite", "mariadb");
+
+    [Fact]
+    [Long(Part.Replicas4)]
+    public Task A_replicated_volume_moves_to_a_third_host() => LabScript.RunAsync("replicated", minutes: 90, "third");
 }
