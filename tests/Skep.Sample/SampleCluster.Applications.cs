@@ -118,6 +118,15 @@ public sealed partial class SampleCluster
         return this;
     }
 
+    public SampleCluster Replicated(string volume, string owner, string standby, ReplicationState state = ReplicationState.InSync)
+    {
+        string IdOf(string name) => _nodes.Find(node => node.Name == name)!.Id;
+        var record = new VolumeRecord(volume, volume, IdOf(owner), owner);
+        var status = new ReplicationStatus(state, 20L << 30, IdOf(standby), standby) { Percent = 40 };
+        _configs.Add(new(record.ConfigName, record.ToLabels().Concat(status.ToLabels()).ToDictionary(), Morning));
+        return this;
+    }
+
     /// <param name="failure">Of its last run; empty if it succeeded.</param>
     /// <param name="odd">The tasks of a run that has blocked the next one.</param>
     public SampleCluster Job(string name, string stack, string failure = "", (string State, string Error, int Count)[]? odd = null)

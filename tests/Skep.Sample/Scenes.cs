@@ -18,6 +18,8 @@ public static class Scenes
         ["fire"] = Fire,
         ["healthy"] = () => Applications(),
         ["sites"] = Sites,
+        ["replicas"] = () => Applications()
+            .Replicated("shop_data", "h3", "h2", Docker.ReplicationState.Resyncing).Replicated("git_data", "h1", "h3"),
         ["unknown"] = () => Applications().Change("blog_web", blog => blog with { Running = 0 }),
         ["no-leader"] = () => Applications(leader: "unknown"),
     };

@@ -46,6 +46,9 @@ public sealed record RouteRow(AddressRow Route, RequestCounts? Requests);
 /// <param name="Backup">Null if it has no place for backups.</param>
 public sealed record VolumeRow(string Name, string ServiceId, string Service, string Node, BackupState? Backup, bool IsScheduled)
 {
+    /// <summary>Null unless it is replicated.</summary>
+    public ReplicaRow? Replica { get; init; }
+
     [System.Text.Json.Serialization.JsonIgnore]
     public IReadOnlyList<Problem> Faults { get => field ?? []; init; }
 }

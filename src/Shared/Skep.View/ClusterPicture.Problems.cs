@@ -37,7 +37,7 @@ public abstract partial class ClusterPicture
 
     private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time)
     {
-        Replicated = [.. ReplicaConditions.RowsIn(Configs).Select(row => row.Volume)],
+        Replicated = ReplicaConditions.RowsIn(Configs).ToDictionary(row => row.Volume),
     };
 
     /// <summary>Nearly all services simply run, and nobody looks at them again.</summary>

@@ -44,7 +44,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     private readonly Lazy<ILookup<string, NodeRow>> _nodes = new(() => nodes.SelectMany(node => new[] { node.Id, node.Name }, (node, key) => (key, node)).ToLookup(pair => pair.key, pair => pair.node));
 
     /// <summary>The volumes that place their services, whatever the constraints say.</summary>
-    internal IReadOnlyCollection<string> Replicated { get; init; } = [];
+    internal Dictionary<string, ReplicaRow> Replicated { get; init; } = [];
 
     /// <summary>Only backups that somebody counts on have faults. A volume without any may be a cache, or saved by other means.</summary>
     public IReadOnlyList<VolumeRow> Volumes => field ??=
@@ -127,7 +127,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     public Problem? LostNode(string serviceId)
     {
         if (_services.GetValueOrDefault(serviceId) is not { } service || NodeConstraint.NodeIn(service.Constraints) is not { } tie
-            || service.Volumes.Any(Replicated.Contains))
+            || service.Volumes.Any(Replicated.ContainsKey))
             return null;
         var (node, saved) = (NodeOf(service),
             service.Volumes.Except(service.Shared).Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
@@ -187,7 +187,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
 
     private IEnumerable<VolumeRow> RowsOf(DataService service)
     {
-        var (isScheduled, node) = (VolumeLabels.HasSchedule(service.Labels), NodeOf(service)?.Name);
+        var isScheduled = VolumeLabels.HasSchedule(service.Labels);
         Problem[] disabled = isScheduled && !hasScheduler
             ? [About(service, Cause.BackupsDisabled, Severity.Warning,
                 $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", Run.AsAdmin(VolumeLabels.UpCommand))]
@@ -195,6 +195,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
         foreach (var volume in service.Volumes)
         {
             var (backup, faults) = (backups.GetValueOrDefault(volume), disabled.ToList());
+            var replica = Replicated.GetValueOrDefault(volume);
+            var node = replica?.Owner ?? NodeOf(service)?.Name;
             if (isScheduled && volume.Contains("{{", StringComparison.Ordinal))
             {
                 faults.Add(About(service, Cause.NoBackup, Severity.Warning,
@@ -216,7 +218,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                     $"{Run.AsAdmin($"skep volume backup {volume}")}, "
                     + $"and set {Run.AsDeveloper("x-backup: daily")} in its Compose file"));
             }
-            yield return new(volume, service.Id, service.Name, node ?? "", backup, isScheduled) { Faults = faults };
+            yield return new(volume, service.Id, service.Name, node ?? "", backup, isScheduled) { Faults = faults, Replica = replica };
         }
     }
 

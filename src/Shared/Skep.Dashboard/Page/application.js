@@ -8,6 +8,7 @@ import { Events } from "./events.js";
 import { List } from "./list.js";
 import { Log } from "./log.js";
 import { Releases } from "./releases.js";
+import { replicaState } from "./replicas.js";
 import { table } from "./table.js";
 import { ago, bytes, command, count, managersTime, moment, number, since } from "./words.js";
 
@@ -101,11 +102,13 @@ class Volumes {
         show(this.element, Volumes.length === 0 && h("p.note", {}, "It has no named volumes."), Volumes.map(volume => this.volume(volume)));
     }
 
-    volume({ Name, ServiceId, Service, Node, Backup }) {
+    volume({ Name, ServiceId, Service, Node, Backup, Replica }) {
         const due = Backup?.Due && new Date(Backup.Due) > managersTime() ? moment(Backup.Due) : "";
         const facts = {
             Service: h("a", { href: `#/services/${ServiceId}` }, Service),
             Node,
+            Standby: Replica?.Standby,
+            Replication: Replica && replicaState(Replica),
             "Last backup": Backup?.Failure ? state("warning", `failed ${ago(Backup.Failure.At)}`)
                 : Backup?.Saved ? state("good", `${ago(Backup.Saved)}, ${bytes(Backup.Size)}`) : state("warning", "none"),
             "Next backup": due,

@@ -3,6 +3,7 @@ import { applicationCards } from "./applications.js";
 import { Comb } from "./comb.js";
 import { h, show } from "./dom.js";
 import { groupLabel } from "./labels.js";
+import { replicaTable } from "./replicas.js";
 import { Troubles } from "./troubles.js";
 import { ago, clockTime, command, count, number, withLink } from "./words.js";
 
@@ -11,10 +12,12 @@ export function now(place) {
     const troubles = new Troubles();
     const unknown = h("ul.doubts");
     const applications = h("section.applications");
+    const replicas = h("section.replicas");
     const changes = h("section.changes");
     const tokens = h("section.tokens");
     const comb = new Comb(() => Math.max(300, innerHeight - 220 - changes.offsetHeight));
-    place.append(h("div.first", {}, h("div", {}, sentence, troubles.element, unknown, applications, tokens), h("div", {}, comb.element, changes)));
+    place.append(h("div.first", {},
+        h("div", {}, sentence, troubles.element, unknown, applications, replicas, tokens), h("div", {}, comb.element, changes)));
     return {
         close: () => comb.close(),
         update(overview) {
@@ -22,6 +25,7 @@ export function now(place) {
             troubles.show(overview.Troubles, overview.TroublesTotal);
             show(unknown, overview.Unknown.slice(0, 5).map(({ Evidence }) => h("li", {}, h("i.cell", { title: "unknown" }), " ", Evidence)));
             show(applications, applicationCards(overview));
+            show(replicas, replicaTable(overview));
             show(tokens, byToken(overview));
             show(changes, rollouts(overview));
             groupLabel().then(label => comb.load(label)).catch(() => { /* The next news brings the map. */ });

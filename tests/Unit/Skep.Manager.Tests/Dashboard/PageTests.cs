@@ -140,6 +140,20 @@ public sealed class PageTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_replicated_volume_shows_its_owner_its_standby_and_its_progress()
+    {
+        var page = await OpenAsync("replicas", "now");
+        await SeesAsync(page, "Replicated volumes");
+        Assert.Equal("git_data|h1|h3|in sync|shop_data|h3|h2|resynchronising, 40 %", await page.EvaluateAsync(TextsOf(".replicas td")));
+        await page.EvaluateAsync("location.hash = '#/applications/shop/volumes'");
+        await SeesAsync(page, "Restore test");
+        Assert.StartsWith("shop_db|h3|h2|resynchronising, 40 %", await page.EvaluateAsync(TextsOf(".part dd")), StringComparison.Ordinal);
+
+        static string TextsOf(string selector) =>
+            $"[...document.querySelectorAll('{selector}')].map(cell => cell.textContent.trim()).join('|')";
+    }
+
     /// <summary>What axe-core looks for: too little contrast, fields without names, roles that contradict each other.</summary>
     [Theory]
     [Trait("Category", "slow")]
