@@ -34,16 +34,13 @@ public static class Arbiter
     public static Pairing? HandOver(Pairing pairing) =>
         pairing is { State: PairState.Paired, IsRestored: false } ? Swapped(Next(pairing, PairState.Paired)) : null;
 
-    /// <summary>After a restore, continues from the newest pairing that is known, once both of its nodes have answered.</summary>
-    /// <param name="answers">What each node knows; null if it knows none. A node that answers gives up its open request.</param>
+    /// <summary>After a restore, continues once both nodes of the newest known pairing have answered.</summary>
+    /// <param name="answered">The nodes that have said what they know. A node that answers gives up its open request.</param>
     /// <param name="minEpoch">Above any epoch from before the restore, also one that no node has seen.</param>
-    public static Pairing? Resume(Pairing restored, IReadOnlyDictionary<string, Pairing?> answers, long minEpoch)
-    {
-        var newest = answers.Values.OfType<Pairing>().Prepend(restored).MaxBy(pairing => pairing.Epoch)!;
-        return restored.IsRestored && answers.ContainsKey(newest.Owner) && answers.ContainsKey(newest.Standby)
+    public static Pairing? Resume(Pairing newest, IReadOnlyCollection<string> answered, long minEpoch) =>
+        answered.Contains(newest.Owner) && answered.Contains(newest.Standby)
             ? newest with { Epoch = Math.Max(newest.Epoch + 1, minEpoch), IsRestored = false }
             : null;
-    }
 
     private static bool IsCurrent(Pairing pairing, long epoch) => epoch == pairing.Epoch && !pairing.IsRestored;
 

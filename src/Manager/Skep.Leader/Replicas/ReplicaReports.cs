@@ -121,8 +121,7 @@ internal static class ReplicaReports
             volume.Secret = report.Known.Secret;
         }
         volume.ReplicaOn(report.NodeId)?.HasAnswered = true;
-        var answers = new[] { volume.Owner, volume.Standby }.Where(replica => replica.HasAnswered)
-            .ToDictionary(replica => replica.NodeId, Pairing? (_) => null);
-        return Arbiter.Resume(volume.Pairing, answers, volume.RestoredAt) is { } resumed ? volume.With(resumed) : volume;
+        var answered = new[] { volume.Owner, volume.Standby }.Where(replica => replica.HasAnswered).Select(replica => replica.NodeId);
+        return Arbiter.Resume(volume.Pairing, [.. answered], volume.RestoredAt) is { } resumed ? volume.With(resumed) : volume;
     }
 }

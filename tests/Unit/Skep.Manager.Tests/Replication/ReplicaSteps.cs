@@ -178,7 +178,8 @@ internal sealed class ReplicaSteps(Events events, long maxEpoch, Mutant mutant)
         var answers = ReplicaWorld.Nodes.Where(one => world[one].HasAnswered).ToDictionary(one => one, one => world[one].Answer);
         if (mutant == Mutant.RestoreAsksOnlyOwner)
             answers.TryAdd(pairing.Standby, null);
-        var resumed = Arbiter.Resume(pairing, answers, world.LostEpoch + 1);
+        var newest = answers.Values.OfType<Pairing>().Prepend(pairing).MaxBy(known => known.Epoch)!;
+        var resumed = pairing.IsRestored ? Arbiter.Resume(newest, answers.Keys, world.LostEpoch + 1) : null;
         return ("sees the restore end", resumed is null ? null : ReplicaWorld.Nodes.Aggregate(
             world with { Pairing = resumed }, (next, one) => next.With(one, next[one] with { HasAnswered = false, Answer = null })));
     }
