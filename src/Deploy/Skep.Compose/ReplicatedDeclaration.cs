@@ -24,7 +24,4 @@ internal static class ReplicatedDeclaration
         }
         return sizes;
     }
-
-    public static bool IsMountedBy(Project project, Model.Service service) => service.Volumes?.Any(mounted =>
-        mounted.Type == "volume" && project.Volumes?.GetValueOrDefault(mounted.Source)?.ReplicatedSize is not null) == true;
 }

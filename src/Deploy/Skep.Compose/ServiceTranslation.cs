@@ -46,8 +46,6 @@ internal static class ServiceTranslation
                 LogDriver = LogDriverOf(context),
             },
         };
-        if (ReplicatedDeclaration.IsMountedBy(project, service))
-            ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(Docker.ReplicaLabels.OnHosts);
         labels[Labels.Image] = container.Image;
         if (service.Addresses is { Count: > 0 } addresses)
             labels[RouteLabels.Ports] = string.Join(' ', addresses);

@@ -12,8 +12,6 @@ public static class ReplicaLabels
     /// <summary>Of such a node: its address in the mesh.</summary>
     public const string Address = $"{Host}.address";
 
-    public const string OnHosts = $"node.labels.{Host}==true";
-
     /// <summary>Each has a port, and one rule of ufw takes this many.</summary>
     public const int MaxVolumes = 15;
     public const int FirstPort = 9340;

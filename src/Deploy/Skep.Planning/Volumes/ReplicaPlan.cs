@@ -77,11 +77,9 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
         var size = deployment.Replicated?.GetValueOrDefault(volume) ?? 0;
         if (cluster.Replications.GetValueOrDefault(volume) is not { } present)
         {
-            return ChooseStandby(volume, users, owner) is { } chosen
-                ? new(volume, ReplicaChange.Replicate, size, owner, NodeTraits.Of(chosen))
-                {
-                    HasData = placement.Volumes.Exists(step => step.Name == volume && step.State != VolumeState.New),
-                }
+            var hasData = placement.Volumes.Exists(step => step.Name == volume && step.State != VolumeState.New);
+            return CanOwn(volume, owner, hasData) && ChooseStandby(volume, users, owner) is { } chosen
+                ? new(volume, ReplicaChange.Replicate, size, owner, NodeTraits.Of(chosen)) { HasData = hasData }
                 : null;
         }
         var step = new ReplicaStep(volume, ReplicaChange.Revert, size, owner, new(present.StandbyId, present.Standby)) { HasData = true };
@@ -98,22 +96,30 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
             : null;
     }
 
+    private bool CanOwn(string volume, NodeTraits owner, bool hasData)
+    {
+        const string Prepare = $"Set '{ReplicaLabels.FileKey}: true' for";
+        var obstacle = !cluster.HasSkepManagers || cluster.Nodes.Count(node => node.Spec.IsManager()) < ReplicaLabels.MinManagers
+                ? $"a failover needs {ReplicaLabels.MinManagers} of Skep's managers, so that two outlive any server"
+            : ReplicaLabels.IsHost(cluster.FindNode(owner.Id)?.Spec.Labels) ? null
+            : hasData ? $"its data is on {owner.Hostname}. {Prepare} that host and another in cluster.yaml, and run: skep apply. "
+                + $"Or first move the data to a prepared host: skep volume move {volume} NODE"
+            : $"it needs two active hosts that meet its services' constraints. {Prepare} them in cluster.yaml, and run: skep apply";
+        if (obstacle is not null)
+            Refuse(volume, obstacle);
+        return obstacle is null;
+    }
+
     private Node? ChooseStandby(string volume, List<WantedService> users, NodeTraits owner)
     {
-        static string? SiteOf(Node? node) => node?.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel);
         double Reserved(Func<Resources, long> amount) => users.Sum(service =>
             service.Spec.TaskTemplate.Resources?.Reservations is { } one ? (double)amount(one) * (service.Spec.Replicas() ?? 1) : 0);
         bool IsLargeEnough(Node node) => Reserved(one => one.NanoCPUs) <= node.Description.Resources.NanoCPUs
             && Reserved(one => one.MemoryBytes) <= node.Description.Resources.MemoryBytes;
-        if (!cluster.HasSkepManagers || cluster.Nodes.Count(node => node.Spec.IsManager()) < ReplicaLabels.MinManagers)
-        {
-            Refuse(volume, $"a failover needs {ReplicaLabels.MinManagers} of Skep's managers, so that two outlive any server");
-            return null;
-        }
+        var constraints = users.SelectMany(service => service.Spec.Constraints()).ToList();
         var chosen = cluster.Nodes
-            .Where(node => node.ID != owner.Id && ReplicaLabels.IsHost(node.Spec.Labels) && node.TakesTasks())
-            .Where(node => DockerLabels.NamespaceOf(node) is null && SiteOf(node) == SiteOf(cluster.FindNode(owner.Id)))
-            .Where(node => users.TrueForAll(service => service.Spec.Fits(node)) && IsLargeEnough(node))
+            .Where(node => node.ID != owner.Id && IsLargeEnough(node))
+            .Where(node => ReplicaHostRule.ObstacleOn(node, cluster.FindNode(owner.Id), constraints) is null)
             .OrderBy(node => Steps.Count(step => step.Standby.Id == node.ID)
                 + cluster.VolumeRecords.Values.Count(record => record.NodeId == node.ID))
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)

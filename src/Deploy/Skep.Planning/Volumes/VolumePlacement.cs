@@ -13,12 +13,14 @@ internal sealed class VolumePlacement
     private readonly ClusterFacts _cluster;
     private readonly VolumeAffinity _affinity;
     private readonly IReadOnlySet<string> _abandoned;
+    private readonly HashSet<string> _replicated;
     private readonly Dictionary<string, NodeTraits> _nodes = [];
     private readonly Dictionary<string, int> _volumeCounts;
 
     private VolumePlacement(Deployment deployment, ClusterFacts cluster, IReadOnlySet<string> abandoned)
     {
         (_cluster, _abandoned) = (cluster, abandoned);
+        _replicated = [.. deployment.Replicated?.Keys ?? []];
         _affinity = new(deployment, cluster, _nodes);
         _volumeCounts = cluster.VolumeRecords.Values.CountBy(record => record.NodeId).ToDictionary();
     }
@@ -161,6 +163,7 @@ internal sealed class VolumePlacement
             .Except(_cluster.Services).Select(service => service.Spec.PinnedNode()).ToHashSet();
         var recorded = locations.Where(location => !_abandoned.Contains(location.Source))
             .Select(location => Checks.FolderHomes.RecordOf(location.Source, _cluster)?.NodeId).ToHashSet();
+        var isReplicated = locations.Exists(location => _replicated.Contains(location.Source));
         var costOn = _affinity.CostsOf(group);
         var chosen = _cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
@@ -168,6 +171,7 @@ internal sealed class VolumePlacement
             .Where(node => group.TrueForAll(service => (service.Home ?? node.ID) == node.ID))
             .OrderBy(node => !recorded.Contains(node.ID))
             .ThenBy(node => HasCopy(node) != wantsCopy)
+            .ThenBy(node => isReplicated && !ReplicaLabels.IsHost(node.Spec.Labels))
             .ThenBy(node => node.IgnoresSubpaths() && group.Exists(service => service.Spec.HasSubpath()))
             .ThenBy(node => costOn(node).Violated)
             .ThenBy(SpareManagers.IsSpare)

@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 
 namespace Skep.Stacks.Nodes;
 
@@ -91,16 +92,6 @@ public sealed class ReplicaMovePlan(
         return [.. moves, new(Volume, kind, node.Description.Hostname, next ?? node)];
     }
 
-    private string? ObstacleOn(Types.Node node)
-    {
-        static string? SiteOf(Types.Node? node) => node?.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel);
-        return !ReplicaLabels.IsHost(node.Spec.Labels) || DockerLabels.NamespaceOf(node) is not null
-                ? $"needs '{ReplicaLabels.FileKey}: true' in cluster.yaml"
-            : SiteOf(node) != SiteOf(Owner) ? $"is not in the site of {record.Hostname}"
-            : !node.TakesTasks() ? ReplicationStatus.Describe(StandbyObstacle.NotActive)
-            : !_users.TrueForAll(service => Constraint.Match(
-                Constraint.Of(service.Spec.Constraints().Where(one => NodeConstraint.Parse(one) is null)), NodeTraits.Of(node)))
-                ? ReplicationStatus.Describe(StandbyObstacle.Constraints)
-            : null;
-    }
+    private string? ObstacleOn(Types.Node node) => ReplicaHostRule.ObstacleOn(
+        node, Owner, _users.SelectMany(service => service.Spec.Constraints()).Where(one => NodeConstraint.Parse(one) is null));
 }

@@ -15,8 +15,7 @@ public sealed class ReplicaPlanTests : PlanFixture
 {
     private const long GiB = 1L << 30;
 
-    private static readonly WantedService s_plain = Wanted("db", "data");
-    private static readonly WantedService s_db = Placed(s_plain, ReplicaLabels.OnHosts);
+    private static readonly WantedService s_db = Wanted("db", "data");
 
     private readonly Dictionary<string, ReplicationStatus> _replications = [];
     private readonly Dictionary<(string, string), TimeSpan?> _roundTrips = [];
@@ -35,16 +34,35 @@ public sealed class ReplicaPlanTests : PlanFixture
     [Fact]
     public void An_existing_volume_is_converted_where_it_is_and_its_service_loses_the_pin()
     {
-        Deploy(s_plain);
+        Deploy(s_db);
         var plan = PlanOf(GiB, s_db);
         Assert.Equal("will be replicated from w1 to w2, and reserves 1G on each. Its services stop while its data is copied",
             $"{Assert.Single(plan.Replicas)}");
-        Assert.Equal([ReplicaLabels.OnHosts], plan.Services[0].Spec.Constraints());
+        Assert.Empty(plan.Services[0].Spec.Constraints());
         Assert.Empty(plan.Refusals);
+    }
+
+    [Fact]
+    public void A_new_volume_gets_a_prepared_host()
+    {
+        AddThirdHost();
+        Nodes[0].Spec.Labels!.Clear();
+        Assert.Equal(["n2", "n3"], PlanOf(GiB, s_db).Replicas.SelectMany(step => new[] { step.Owner.Id, step.Standby.Id }).Order());
+    }
+
+    [Fact]
+    public void Data_on_a_host_that_is_not_prepared_is_refused_without_the_advice_to_abandon_it()
+    {
+        Deploy(s_db);
+        AddThirdHost();
+        Nodes[0].Spec.Labels!.Clear();
+        Assert.StartsWith("data: its data is on w1. Set 'replicated-volumes: true'", Assert.Single(PlanOf(GiB, s_db).Refusals).Text,
+            StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("two managers", "needs 3 of Skep's managers")]
+    [InlineData("no host", "needs two active hosts")]
     [InlineData("one host", "needs a second active host")]
     [InlineData("two sites", "needs a second active host")]
     [InlineData("constraint", "needs a second active host")]
@@ -57,9 +75,10 @@ public sealed class ReplicaPlanTests : PlanFixture
         switch (cause)
         {
             case "two managers": Nodes[0].Spec.Role = SwarmRole.Worker; break;
+            case "no host": Nodes.ForEach(node => node.Spec.Labels?.Clear()); break;
             case "one host": Nodes[1].Spec.Labels!.Clear(); break;
             case "two sites": Nodes[1].Spec.Labels!["site"] = "ams"; break;
-            case "constraint": service = Placed(s_plain, "node.hostname==w1"); break;
+            case "constraint": service = Placed(s_db, "node.hostname==w1"); break;
             case "reservation":
                 service = With(s_db, spec => spec.TaskTemplate.Resources = new() { Reservations = new() { MemoryBytes = 1024 * GiB } });
                 break;
@@ -74,7 +93,7 @@ public sealed class ReplicaPlanTests : PlanFixture
     [InlineData(12, true)]
     public void A_slow_link_gets_a_warning(double milliseconds, bool isSlow)
     {
-        Deploy(s_plain);
+        Deploy(s_db);
         _roundTrips[("n1", "n2")] = TimeSpan.FromMilliseconds(milliseconds);
         var plan = PlanOf(GiB, s_db);
         Assert.Empty(plan.Refusals);
@@ -140,16 +159,16 @@ public sealed class ReplicaPlanTests : PlanFixture
             Assert.Contains("only an admin", Refusal(PlanOf(size, s_db, deployer)), StringComparison.Ordinal);
         }
         Assert.Contains("cannot shrink", Refusal(PlanOf(GiB / 2, s_db)), StringComparison.Ordinal);
-        Assert.Equal(["node.id==n1"], PlanOf(0, s_plain).Services[0].Spec.Constraints());
+        Assert.Equal(["node.id==n1"], PlanOf(0, s_db).Services[0].Spec.Constraints());
     }
 
     [Fact]
     public void A_rollback_and_a_project_that_borrows_the_volume_leave_it_replicated()
     {
-        Deploy(s_plain);
+        Deploy(s_db);
         Replicate();
         var rollback = Planner.Plan(Releases[0].Content! with { Replicated = null }, Facts(null), new() { Restores = Releases[0] });
-        var borrowed = PlanOf(0, With(s_plain, spec => spec.TaskTemplate.ContainerSpec!.Mounts![0].VolumeOptions = null));
+        var borrowed = PlanOf(0, With(s_db, spec => spec.TaskTemplate.ContainerSpec!.Mounts![0].VolumeOptions = null));
         Assert.All([rollback, borrowed], plan => Assert.True(plan is { Replicas: [] } && plan.Services[0].Spec.Constraints() is []));
     }
 
