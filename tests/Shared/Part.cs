@@ -32,6 +32,8 @@ internal enum Part
     Replicas2, // commands on a replicated volume, in virtual machines
     Replicas3, // killed agents and commands, restores, and other databases on a replicated volume
     Replicas4, // a replicated volume with a third host
+    Replicas5, // power cuts of three servers, each with a manager
+    Replicas6, // key rotation, upgrades, firewalls, a rollback and a recovery with a replicated volume
     Rotation, // new keys for the API and the mesh, on whole machines
     Scale, // large simulated clusters, and managers under faults
     Tutorial, // the tutorial, the first deployment and the macOS archives

@@ -44,4 +44,13 @@ public sealed class GuestTests
     [Fact]
     [Long(Part.Replicas4)]
     public Task A_replicated_volume_moves_to_a_third_host() => LabScript.RunAsync("replicated", minutes: 90, "third");
+
+    [Fact]
+    [Long(Part.Replicas5)]
+    public Task Any_of_three_servers_can_lose_power() => LabScript.RunAsync("replicated", minutes: 90, "servers");
+
+    [Fact]
+    [Long(Part.Replicas6)]
+    public Task A_replicated_volume_survives_the_upkeep_and_the_loss_of_its_cluster() =>
+        LabScript.RunAsync("replicated", minutes: 90, "use", "rotation", "deployer", "upgrade", "firewalls", "release", "recover");
 }
