@@ -1,5 +1,3 @@
-using Skep.Planning.Specs;
-
 namespace Skep.Planning.Volumes;
 
 /// <summary>Which nodes a command may propose for a copy of a replicated volume. The leader checks the choice again.</summary>
