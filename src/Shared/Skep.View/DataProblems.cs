@@ -237,7 +237,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."),
             $"{Run.AsAdmin($"skep volume backup {volume}")} makes one now"),
         _ => About(service, Cause.NoBackup, Severity.Warning,
-            $"{volume} has no backup: if its {(service.Shared.Contains(volume) ? "storage" : "node")} is lost, so is the data.",
+            Replicated.ContainsKey(volume) ? $"{volume} has no backup, and replication copies mistakes too."
+                : $"{volume} has no backup: if its {(service.Shared.Contains(volume) ? "storage" : "node")} is lost, so is the data.",
             Remedy.If(!VolumeLabels.HasSchedule(service.Labels),
                 $"set {Run.AsDeveloper("x-backup: daily")} in the Compose file, "
                 + $"or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),

@@ -13,7 +13,8 @@ internal static class MoveCommand
         var replace = Replace();
         return new VolumeOptions().Does(new("move", """
             Move a volume and its services to another node. The services stop only for the final sync. If they fail
-            on the target, they return to the old node with all that they wrote.
+            on the target, they return to the old node with all that they wrote. A replicated volume moves to its
+            standby without a copy, and stays there.
             """) { volume, node, replace }, (arguments, session, cancellation) => VolumeMoves.MoveAsync(
                 session, arguments.GetValue(volume)!, arguments.GetValue(node)!, arguments.GetValue(replace), cancellation));
     }

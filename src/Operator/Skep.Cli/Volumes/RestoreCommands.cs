@@ -57,6 +57,7 @@ internal static class RestoreCommands
         var node = new Argument<string>("NODE") { Description = "Node with the copy, by name or ID" };
         return new VolumeOptions().Does(new("use", """
             Switch a volume's services to the copy that another node already has. Nothing is copied or deleted.
+            A replicated volume whose owner is lost continues WITHOUT the writes that only the owner has.
             """) { volume, node }, (arguments, session, cancellation) =>
                 VolumeRestores.UseAsync(session, arguments.GetRequiredValue(volume), arguments.GetRequiredValue(node), cancellation));
     }

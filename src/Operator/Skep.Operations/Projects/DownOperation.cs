@@ -138,5 +138,7 @@ public static class DownOperation
         }
         if (plan.Volumes.Any(volume => volume is { KeptBecause: null, IsShipped: false, Copies.Count: > 0 }))
             yield return "note: kept copies from earlier restores and moves are not deleted. An admin finds them with: skep volume ls";
+        foreach (var volume in plan.RemovedVolumes.Where(volume => volume.IsReplicated))
+            yield return $"note: if {volume.Name} was converted, its former data stays in the volume {volume.Name}-old-TIME";
     }
 }

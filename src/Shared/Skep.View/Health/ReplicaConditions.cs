@@ -58,7 +58,9 @@ internal static class ReplicaConditions
                 $"The cluster was restored, and {owner} and {status.Standby} have not both said which copy of {name} is current.",
                 Remedy.Of($"start both hosts").Then(Choose(IsLost(volume.Record.NodeId) ? status.Standby : owner))),
             ReplicationState.Converting or ReplicationState.Reverting => Unavailable(
-                $"The services of {name} are stopped, because {owner} is {status}.", $"wait until the copy has ended"),
+                $"The services of {name} are stopped, because {owner} is {status with { Error = "" }}.",
+                error.Length == 0 ? Remedy.Of($"wait until the copy has ended")
+                    : Remedy.Of($"repair that, or cancel the conversion: deploy the former Compose file as an admin")),
             ReplicationState.Creating => Single($"{name} is not replicated yet, because its copies are being created.",
                 $"if this lasts, check {owner} and {status.Standby} with {agents}"),
             _ when IsLost(volume.Record.NodeId) => Unavailable(
