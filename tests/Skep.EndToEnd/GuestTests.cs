@@ -34,7 +34,7 @@ public sealed class GuestTests
     [Fact]
     [Long(Part.Replicas2)]
     public Task A_replicated_volume_is_moved_backed_up_and_converted_back() =>
-        LabScript.RunAsync("replicated", minutes: 90, "managers", "moves", "data");
+        LabScript.RunAsync("replicated", minutes: 90, "managers", "moves", "room", "data");
 
     [Fact]
     [Long(Part.Replicas3)]

@@ -38,25 +38,33 @@ internal sealed class DrbdHost(string volumeId, string dockerRoot, ManagerLink m
         }
     }
 
+    /// <summary>Two files take turns and keep their blocks, so a volume can fail over on a full disk.</summary>
     public void Store(StoredReplica? replica) => Guard($"cannot write to {DataFolder}", () =>
     {
         var path = $"{Folder}/{StateFile}";
+        var (spare, former) = ($"{path}.new", $"{path}.old");
         if (replica is null)
         {
-            File.Delete(path);
+            Array.ForEach([spare, former, path], File.Delete);
             if (!Directory.EnumerateFileSystemEntries(Folder).Any())
                 Directory.Delete(Folder);
             return;
         }
         Directory.CreateDirectory(Folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        using (var file = File.Create($"{path}.new"))
+        using (var file = File.OpenWrite(spare))
         {
             replica.WriteTo(file);
+            file.SetLength(file.Position);
             file.Flush(flushToDisk: true);
         }
-        File.Move($"{path}.new", path, overwrite: true);
+        if (File.Exists(path))
+            File.Replace(spare, path, former);
+        else
+            File.Move(spare, path);
         Work.DirectorySync.Flush(Folder);
         Work.DirectorySync.Flush(DataFolder);
+        if (File.Exists(former))
+            File.Move(former, spare);
     });
 
     public DrbdState? ReadDrbd(ReplicatedVolume volume)

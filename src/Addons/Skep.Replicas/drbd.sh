@@ -39,7 +39,23 @@ describe() {
 }
 
 loop_of() { losetup --direct-io=on --nooverlap --find --show "$1"; }
-allocate() { fallocate -l "$2" "$1" || fail "${1%/*} has no room for $(($2 >> 20)) MiB"; sync "$1"; }
+free_in() { echo $(($(stat -f -c '%a * %S' "$1"))); }
+used_by() { du -sxB1 "$1" 2>/dev/null | cut -f1; }
+
+# FOLDER BYTES: the host and its other volumes need some room too.
+require_room() {
+    room=$(($(free_in "$1") - (256 << 20)))
+    [ "$2" -le $room ] || fail "it needs $(($2 >> 20)) MiB more in $1, which has room for $((room > 0 ? room >> 20 : 0)) MiB"
+}
+
+# FILE BYTES: a failed fallocate keeps what it has got.
+allocate() {
+    touch "$1"
+    former=$(stat -c %s "$1")
+    [ "$2" -le "$former" ] || require_room "${1%/*/*}" $(($2 - former))
+    fallocate -l "$2" "$1" || { truncate -s "$former" "$1"; fail "cannot allocate $(($2 >> 20)) MiB in ${1%/*/*}"; }
+    sync "$1"
+}
 
 create() {
     umask 077
@@ -58,7 +74,6 @@ attach() {
     modprobe -a loop drbd || fail "this kernel has no DRBD. Install its modules, or boot the former kernel"
     printf %s "$0" >/sys/module/drbd/parameters/usermode_helper
     ! grep -q "^ *$MINOR: " /proc/drbd || fail "$device belongs to another volume"
-    allocate "$data" "$SIZE"
     data_loop=$(loop_of "$data") meta_loop=$(loop_of "$meta")
     log=$(drbdmeta "$MINOR" v08 "$meta_loop" flex-external apply-al 2>&1) || fail "$log"
     echo "$ID" >"$run/$resource.id"
@@ -70,8 +85,11 @@ attach() {
     losetup --detach "$data_loop" "$meta_loop"
 }
 
-extend() {
+# After a cancelled growth, the file shrinks again, but never below the device.
+resize() {
     allocate "$data" "$SIZE"
+    sectors=$(cat "/sys/block/drbd$MINOR/size")
+    [ "$sectors" -eq 0 ] || [ $((sectors * 512)) -gt "$SIZE" ] || truncate -s "$SIZE" "$data"
     losetup --set-capacity "$(losetup --noheadings --output NAME --associated "$data")"
 }
 
@@ -186,6 +204,11 @@ format() {
     mount_device
     [ ! -d "$mounted/lost+found" ] || rmdir "$mounted/lost+found"
     sync -f "$mounted"
+    # The services still run.
+    plain=$(folder_of "$NAME")
+    [ -n "$plain" ] || return 0
+    used=$(used_by "$plain") room=$(free_in "$mounted")
+    [ "$used" -le "$room" ] || fail "it has $((used >> 20)) MiB of data, and its size has room for $((room >> 20)) MiB. Raise the size"
 }
 
 # NAME: prints the folder of that plain volume, or nothing if the engine has none.
@@ -229,6 +252,7 @@ copy_out() {
     target=$(folder_of "$NAME")
     mount_device
     rm -rf "$target.incoming"
+    require_room "$DOCKER_ROOT/volumes" "$(used_by "$mounted")"
     cp -a "$mounted" "$target.incoming" || { rm -rf "$target.incoming"; fail "cannot copy the volume out. Is the disk full?"; }
     sync -f "$target.incoming"
     set_aside

@@ -75,7 +75,7 @@ public static class Planner
             ],
             Replicas = replicas.Steps,
             FileMoves = files.All,
-            VolumesToSearch = placement.ToSearch,
+            VolumesToSearch = replicas.IsRefused ? [] : placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),
             IsIsolated = !deployment.IsAddon && EdgeNetworks.IsolatedOf(services, cluster) is not null,
@@ -89,8 +89,8 @@ public static class Planner
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };
         plan = Departures.AddTo(plan, cluster);
-        // Data finds no node either while a device is missing, and the advice to move or abandon it would mislead.
-        if (!steps.Exists(step => GrantChecks.Refuses(step, cluster)))
+        // Data finds no node either while a device or a replica's host is missing, and the advice to abandon it would mislead.
+        if (!replicas.IsRefused && !steps.Exists(step => GrantChecks.Refuses(step, cluster)))
             findings.AddRange(placement.Findings);
         return plan with { Findings = [.. replicas.Findings, .. findings, .. PlanChecks.Of(plan, cluster, options)] };
     }

@@ -45,7 +45,7 @@ public sealed record ReplicationStatus(ReplicationState State, long Size, string
     /// <summary>Of a resynchronisation.</summary>
     public int Percent { get; init; }
 
-    /// <summary>Whether the file system does not have <see cref="Size"/> yet.</summary>
+    /// <summary>Whether it is to become larger than <see cref="Size"/>.</summary>
     public bool IsGrowing { get; init; }
 
     /// <summary>Whether another host is about to replace the standby.</summary>

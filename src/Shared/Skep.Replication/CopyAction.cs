@@ -7,8 +7,8 @@ public enum CopyAction
     Create,
     Attach,
 
-    /// <summary>Enlarges the file.</summary>
-    Extend,
+    /// <summary>Gives the file the volume's size.</summary>
+    Resize,
     Connect,
 
     /// <summary>Connects, and lets the peer win a split brain.</summary>

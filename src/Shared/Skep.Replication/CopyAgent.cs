@@ -249,7 +249,7 @@ public sealed class CopyAgent(string node, string volumeId, ICopyHost host, Time
             (next.Address, next.PeerAddress) = (volume.ReplicaOn(node)!.Address, peer.Address);
             (next.Formed, next.Secret, next.IsOld) = (volume.Formed, volume.Secret, false);
         }
-        if (action is CopyAction.Create or CopyAction.Attach or CopyAction.Extend)
+        if (action is CopyAction.Create or CopyAction.Resize)
             next.Size = volume.Size;
         next.Copy = action switch { CopyAction.Create => stored.Copy + 1, CopyAction.Delete => 0, _ => stored.Copy };
         if (action == CopyAction.SetAside)
@@ -265,7 +265,7 @@ public sealed class CopyAgent(string node, string volumeId, ICopyHost host, Time
         if (action == CopyAction.Grow)
             _grown = replica.Volume.Size;
         else
-            Store(new(_stored!) { Done = replica.Volume.Phase });
+            Store(new(_stored!) { Done = replica.Volume.Phase, DoneEpoch = replica.Volume.Epoch });
     }
 
     private void Store(StoredReplica next)

@@ -62,7 +62,9 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
     /// <summary>To the safety rules, this is a link that has failed.</summary>
     private bool LeavesStandby => IsOwner && Volume.NextStandbyId.Length > 0 && Drbd is { IsPrimary: true, Disk: DiskState.UpToDate };
 
-    private bool HasDonePhase => Stored.HasDone && Stored.Done == Volume.Phase;
+    /// <summary>A conversion back can be cancelled, so in a later epoch the volume may have newer data than was copied out.</summary>
+    private bool HasDonePhase => Stored.HasDone && Stored.Done == Volume.Phase
+        && (Volume.Phase != Phase.Emptying || Stored.DoneEpoch == Volume.Epoch);
 
     public Request NextRequest()
     {
@@ -95,7 +97,7 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
         : !MayHold ? Leave()
         : Stored.Copy == 0 ? Volume.Phase == Phase.Creating ? CopyAction.Create : null
         : Drbd is null ? CopyAction.Attach
-        : Pair() ?? Serve();
+        : Pair() ?? Serve() ?? Resize();
 
     /// <summary>A paired standby may still get the volume back, if the move's target is lost.</summary>
     private CopyAction? StepDown() =>
@@ -116,8 +118,6 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
             return Drbd!.IsStandAlone ? null : CopyAction.Disconnect;
         if (Reconnect() is { } connect)
             return connect;
-        if (Stored.Size < Volume.Size)
-            return CopyAction.Extend;
         if (IsOwner && Volume.Phase == Phase.Creating && Drbd is { Disk: DiskState.Inconsistent, PeerDisk: DiskState.Inconsistent })
             return CopyAction.Initialise;
         return !IsPrimary && Copy.MayPromote && !Drbd!.IsPeerPrimary ? CopyAction.Promote : null;
@@ -142,9 +142,13 @@ public sealed record CopyFacts(string Node, StoredReplica Stored, DrbdState? Drb
             Phase.Creating => CopyAction.Format,
             Phase.Filling when Answer.IsIdle => CopyAction.CopyIn,
             Phase.Emptying when Answer.IsIdle => CopyAction.CopyOut,
-            Phase.InUse when now.FilesystemSize < now.Size && Grown < now.Size && now.Standby.Status.Size == now.Size
-                && Drbd!.PeerDisk == DiskState.UpToDate => CopyAction.Grow,
+            Phase.InUse when now.FilesystemSize < now.Size && Grown < now.Size && Drbd!.PeerDisk == DiskState.UpToDate
+                && (now.Owner.Status.Size, now.Standby.Status.Size) == (now.Size, now.Size) => CopyAction.Grow,
             _ => null,
         };
     }
+
+    /// <summary>It comes last, because it fails for as long as the disk has no room.</summary>
+    private CopyAction? Resize() =>
+        Volume.Phase == Phase.InUse && Stored.Size != Volume.Size && Drbd!.Disk != DiskState.Diskless ? CopyAction.Resize : null;
 }

@@ -7,6 +7,9 @@ public enum ReplicaChange
     Replicate,
     Grow,
 
+    /// <summary>Cancels a growth or a conversion back that another command has left.</summary>
+    Keep,
+
     /// <summary>It becomes a plain volume on its owner.</summary>
     Revert,
 }
@@ -25,6 +28,7 @@ public sealed record ReplicaStep(string Volume, ReplicaChange Change, long Size,
         ReplicaChange.Replicate => $"will be replicated from {Owner.Hostname} to {Standby.Hostname}, and reserves {SizeText} on each"
             + (HasData ? ". Its services stop while its data is copied" : ""),
         ReplicaChange.Grow => $"will grow to {SizeText} on {Owner.Hostname} and {Standby.Hostname}",
+        ReplicaChange.Keep => $"will stay replicated with {SizeText}, which cancels an unfinished change",
         _ => $"will NO LONGER be replicated. Its services stop while its data is copied to a plain volume on {Owner.Hostname}",
     };
 }
@@ -37,6 +41,8 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
     public List<ReplicaStep> Steps { get; } = [];
 
     public List<Finding> Findings { get; } = [];
+
+    public bool IsRefused => Findings.Exists(finding => finding.IsRefusal);
 
     /// <summary>Whether only a replicated volume places the service after the deployment, so that it gets no pin.</summary>
     public bool Places(WantedService service) => service.Data.Any(volume => IsWanted(volume, service));
@@ -91,8 +97,9 @@ internal sealed class ReplicaPlan(Deployment deployment, ClusterFacts cluster)
             return null;
         if (size < present.Size)
             Refuse(volume, $"it cannot shrink. Deploy once without {ReplicaLabels.ComposeKey}, and then with the smaller size");
-        return present.IsChanging ? step with { Change = ReplicaChange.Replicate }
-            : size > present.Size || present.IsGrowing ? step with { Change = ReplicaChange.Grow }
+        return present.State is ReplicationState.Creating or ReplicationState.Converting ? step with { Change = ReplicaChange.Replicate }
+            : size > present.Size ? step with { Change = ReplicaChange.Grow }
+            : present.IsGrowing || present.IsChanging ? step with { Change = ReplicaChange.Keep }
             : null;
     }
 

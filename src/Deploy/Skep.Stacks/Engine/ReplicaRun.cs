@@ -23,11 +23,29 @@ internal sealed class ReplicaRun(DeployContext context, Leases leases, TimeSpan 
         }
         catch (Exception e) when (e is (CommandException and not LeaseLostException) or OperationCanceledException)
         {
-            // Until the data is in, the plain volume is untouched, and its services can go on with it.
-            if (step.Change == ReplicaChange.Replicate
-                && await replicas.StatusAsync(step.Volume, CancellationToken.None) is { IsChanging: true })
-                await replicas.RemoveAsync(step.Volume, force: false, CancellationToken.None);
+            await CancelAsync(step.Volume);
             throw;
+        }
+    }
+
+    /// <summary>Until a change has ended, the former data is untouched, and the services can go on with it.</summary>
+    private async Task CancelAsync(string volume)
+    {
+        var replicas = context.Api.Replicas;
+        try
+        {
+            await (await replicas.StatusAsync(volume, CancellationToken.None) switch
+            {
+                { State: ReplicationState.Creating or ReplicationState.Converting } =>
+                    replicas.RemoveAsync(volume, force: false, CancellationToken.None),
+                ({ State: ReplicationState.Reverting } or { IsGrowing: true }) and var status =>
+                    replicas.UpdateAsync(volume, status.Size, ownerId: "", standbyId: "", CancellationToken.None),
+                _ => Task.CompletedTask,
+            });
+        }
+        catch (DockerException e)
+        {
+            context.Progress.Report($"{volume}: cannot cancel the change: {e.Message}");
         }
     }
 
@@ -46,8 +64,9 @@ internal sealed class ReplicaRun(DeployContext context, Leases leases, TimeSpan 
             var isCopying = status.State is ReplicationState.Converting or ReplicationState.Reverting;
             var isStuck = status.Error.Length > 0 ? wait.Elapsed - since > s_errorTimeout : !isCopying && wait.Elapsed - since > timeout;
             if (isStuck || (await context.Api.Nodes.FindAsync(step.Owner.Id, cancellation))?.Status.State is null or NodeState.Down)
-                throw new CommandException($"the volume {step.Volume} is stuck: {status}. See: skep doctor");
-            context.Progress.Waiting($"{step.Volume}: {(status.IsGrowing ? "growing" : status)}");
+                throw new CommandException($"cannot {(step.Change == ReplicaChange.Grow ? "grow" : "convert")} the volume {step.Volume}: "
+                    + (status.Error.Length > 0 ? status.Error : $"it is stuck ({status}). See: skep doctor"));
+            context.Progress.Waiting($"{step.Volume}: {(status is { IsGrowing: true, IsChanging: false } ? "growing" : status)}");
         }
         if (step.Change != ReplicaChange.Revert)
             throw new CommandException($"somebody has ended the replication of {step.Volume} during the deployment");

@@ -15,7 +15,7 @@ internal static class ReplicaControl
         if (request.Size is < ReplicaLabels.MinSize or > ReplicaLabels.MaxSize)
             throw Refusals.InvalidArgument("a replicated volume's size must be from 64M to 1T");
         return turn.State.Replicas.ByName(request.Name) is null ? Create(turn, request)
-            : Grow(turn, Find(turn, request.Name), request.Size);
+            : Update(turn, Find(turn, request.Name), request.Size);
     }
 
     public static ReplicatedVolume Unreplicate(Turn turn, UnreplicateVolumeRequest request)
@@ -119,14 +119,21 @@ internal static class ReplicaControl
         });
     }
 
-    private static ReplicatedVolume Grow(Turn turn, ReplicatedVolume volume, long size)
+    /// <summary>Grows the volume, or cancels its growth or its conversion back.</summary>
+    private static ReplicatedVolume Update(Turn turn, ReplicatedVolume volume, long size)
     {
-        if (volume.Phase == Phase.Emptying || (size != volume.Size && volume.Phase != Phase.InUse))
+        if (size == volume.Size && volume.Phase != Phase.Emptying)
+            return volume;
+        if (!volume.HasData)
             throw Refusals.FailedPrecondition($"{volume.Name} is being converted. Try again when that has ended, or deploy without "
                 + $"{ReplicaLabels.ComposeKey} to cancel it");
-        if (size < volume.Size)
+        if (size < volume.FilesystemSize)
             throw Refusals.FailedPrecondition($"the replicated volume {volume.Name} cannot shrink");
-        return size == volume.Size ? volume : Put(turn, new(volume.NextEpoch()) { Size = size });
+        // The owner grows the file system only once the leader knows that both files are large enough.
+        bool IsTooSmall(VolumeReplica replica) => replica.Status.Size > 0 && replica.Status.Size < volume.Size;
+        if (size != volume.Size && volume.FilesystemSize < volume.Size && !IsTooSmall(volume.Owner) && !IsTooSmall(volume.Standby))
+            throw Refusals.FailedPrecondition($"{volume.Name} is growing to {volume.Size >> 20}M. Try again when that has ended");
+        return Put(turn, new(volume.NextEpoch()) { Size = size, Phase = Phase.InUse });
     }
 
     /// <summary>The copies become a new pair, so the other host sets its copy aside instead of having it overwritten.</summary>

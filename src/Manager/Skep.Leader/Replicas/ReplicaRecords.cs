@@ -78,9 +78,9 @@ public static class ReplicaRecords
             } => ReplicationState.InSync,
             _ => ReplicationState.Single,
         };
-        return new(state, volume.Size, volume.Standby.NodeId, volume.Standby.Hostname)
+        return new(state, volume.FilesystemSize, volume.Standby.NodeId, volume.Standby.Hostname)
         {
-            Percent = state == ReplicationState.Resyncing ? volume.Owner.Status.Percent : 0,
+            Percent = state switch { ReplicationState.Resyncing => volume.Owner.Status.Percent, ReplicationState.InSync => 100, _ => 0 },
             IsGrowing = volume.FilesystemSize < volume.Size,
             IsReplacing = volume.NextStandbyId.Length > 0,
             Obstacle = volume.HasData ? ReplicaHosts.ObstacleOn(cluster, volume.Name, volume.Standby.NodeId) : StandbyObstacle.None,

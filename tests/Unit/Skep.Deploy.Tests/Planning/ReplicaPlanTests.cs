@@ -162,6 +162,25 @@ public sealed class ReplicaPlanTests : PlanFixture
         Assert.Equal(["node.id==n1"], PlanOf(0, s_db).Services[0].Spec.Constraints());
     }
 
+    [Theory]
+    [InlineData(ReplicationState.InSync, true)]
+    [InlineData(ReplicationState.Reverting, false)]
+    public void The_former_file_cancels_a_change_that_a_killed_command_has_left(ReplicationState state, bool isGrowing)
+    {
+        Replicate();
+        _replications["data"] = _replications["data"] with { State = state, IsGrowing = isGrowing };
+        Assert.True(PlanOf(GiB, s_db) is { Replicas: [{ Change: ReplicaChange.Keep, Size: GiB }], Findings: [] });
+    }
+
+    [Fact]
+    public void A_global_service_is_refused_without_a_search_or_the_advice_to_abandon_the_data()
+    {
+        Replicate();
+        var plan = PlanOf(GiB, With(s_db, spec => spec.Mode = new() { Global = new() }));
+        Assert.Empty(plan.VolumesToSearch);
+        Assert.DoesNotContain(plan.Refusals, finding => finding.Text.Contains(PlanOptions.AbandonOption, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_rollback_and_a_project_that_borrows_the_volume_leave_it_replicated()
     {

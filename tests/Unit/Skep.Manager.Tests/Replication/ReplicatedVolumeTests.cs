@@ -253,8 +253,68 @@ public sealed class ReplicatedVolumeTests
         Leader.Call<ReplicatedVolume>(new ReplicateVolumeRequest { Name = Name, Size = 2L << 30 });
         Assert.True(_cluster.Status!.IsGrowing);
         _cluster.RunUntil(() => !_cluster.Status!.IsGrowing, seconds: 10);
-        Assert.Equal([CopyAction.Extend, CopyAction.Grow], _cluster["a"].Actions.TakeLast(2));
+        Assert.Equal([CopyAction.Resize, CopyAction.Grow], _cluster["a"].Actions.TakeLast(2));
         Assert.Throws<ControlException>(() => Leader.Call<ReplicatedVolume>(new ReplicateVolumeRequest { Name = Name, Size = 1L << 30 }));
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public void A_growth_without_room_holds_no_failover_up_and_can_be_cancelled(string full)
+    {
+        _cluster[full].IsDiskFull = true;
+        Resize(900L << 30);
+        _cluster.Run(20);
+        Assert.True(_cluster.Status is { Size: 1L << 30, IsGrowing: true, Error.Length: > 0 });
+        foreach (var host in (string[])["a", "b"])
+        {
+            _cluster.PowerOff(host);
+            _cluster.RunUntil(() => _cluster.IsWriting, seconds: 40);
+            _cluster.PowerOn(host);
+            _cluster.RunUntil(() => _cluster.IsWhole, seconds: 40);
+        }
+        Resize(1L << 30);
+        _cluster.Run(10);
+        Assert.True(_cluster.Status is { IsGrowing: false, Error: "" }, _cluster.Trace);
+        Assert.All([_cluster["a"], _cluster["b"]], host => Assert.Equal(1L << 30, host.Stored!.Size));
+        Assert.DoesNotContain(CopyAction.Grow, _cluster.Hosts.SelectMany(host => host.Actions));
+    }
+
+    [Fact]
+    public void A_growth_cannot_be_cancelled_once_the_file_system_may_have_grown()
+    {
+        Resize(2L << 30);
+        _cluster.InTransit = () => _cluster["a"].Actions.Contains(CopyAction.Grow);
+        _cluster.Run(10);
+        Assert.True(_cluster.Status!.IsGrowing && _cluster["a"].Actions.Contains(CopyAction.Grow));
+        Assert.Throws<ControlException>(() => Resize(1L << 30));
+    }
+
+    [Fact]
+    public void A_conversion_back_without_room_can_be_cancelled()
+    {
+        _cluster["a"].IsDiskFull = true;
+        Leader.Call<ReplicatedVolume>(new UnreplicateVolumeRequest { Name = Name });
+        _cluster.Run(20);
+        Assert.False(_cluster.IsWriting);
+        Resize(1L << 30);
+        _cluster.RunUntil(() => _cluster.IsWhole, seconds: 20);
+    }
+
+    [Fact]
+    public void What_was_copied_out_before_a_cancellation_is_copied_again()
+    {
+        var owner = _cluster["a"];
+        _cluster.InTransit = () => owner.Actions.Contains(CopyAction.CopyOut);
+        Leader.Call<ReplicatedVolume>(new UnreplicateVolumeRequest { Name = Name });
+        _cluster.Run(20);
+        Assert.Single(owner.Actions, CopyAction.CopyOut);
+        Resize(1L << 30);
+        _cluster.InTransit = () => false;
+        _cluster.RunUntil(() => _cluster.IsWhole, seconds: 20);
+        Leader.Call<ReplicatedVolume>(new UnreplicateVolumeRequest { Name = Name });
+        _cluster.RunUntil(() => Leader.State.Replicas.Count == 0, seconds: 30);
+        Assert.Equal(2, owner.Actions.Count(action => action == CopyAction.CopyOut));
     }
 
     [Fact]
@@ -300,4 +360,6 @@ public sealed class ReplicatedVolumeTests
         Leader.Call<UpdateConfigResponse>(
             new UpdateConfigRequest { ConfigId = config.Id, ConfigVersion = config.Meta.Version, Spec = config.Spec });
     }
+
+    private void Resize(long size) => Leader.Call<ReplicatedVolume>(new ReplicateVolumeRequest { Name = Name, Size = size });
 }

@@ -15,6 +15,8 @@ internal sealed class SimulatedReplicaHost(DrbdHosts cluster, string node) : ICo
 
     public bool IsDiskBroken { get; set; }
 
+    public bool IsDiskFull { get; set; }
+
     public bool ReachesManagers { get; set; } = true;
 
     public CopyAgent? Agent { get; set; }
@@ -108,6 +110,8 @@ internal sealed class SimulatedReplicaHost(DrbdHosts cluster, string node) : ICo
     {
         switch (action)
         {
+            case CopyAction.Resize or CopyAction.CopyOut when IsDiskFull:
+                throw new ReplicaException("no room");
             case CopyAction.Create:
                 cluster.World = cluster.World with { HasSpare = cluster.World.HasSpare || Model.HasAll };
                 Model = new() { Disk = DiskState.Inconsistent };
