@@ -10,14 +10,16 @@ public static class HostFirewallPlan
     internal const int GossipPort = 7946;
 
     /// <summary>
-    /// Unless cluster.yaml decides, rules are proposed only when a host joins: in a cluster that works, the admin has opened the ports.
+    /// Unless cluster.yaml decides, rules are proposed only when the cluster needs new ones: in a cluster that works, the admin has
+    /// opened the ports.
     /// </summary>
     /// <param name="hosts">Those that may be changed.</param>
     public static IEnumerable<HostChange.OpenPorts> Changes(ClusterSpec spec, Observation seen, IReadOnlyList<HostSpec> hosts, Mesh? mesh)
     {
         var isGrowing = hosts.Any(host => seen.NodeOf(host.Target) is null
             && seen.Hosts[host.Target] is { EngineVersion: null } or { Engine.State: "inactive" });
-        if (!(spec.OpensPorts ?? (isGrowing || IsApproved(seen))))
+        var startsReplicas = spec.Mesh is not null && hosts.Any(host => host.HasReplicas && seen.Hosts[host.Target].Replicas is null);
+        if (!(spec.OpensPorts ?? (isGrowing || startsReplicas || IsApproved(seen))))
             yield break;
         List<IPAddress>? members = null;
         foreach (var host in hosts)

@@ -56,6 +56,14 @@ public sealed class HostFirewallTests
     public void A_working_cluster_gets_rules_only_on_request(string keys, bool haveJoined, int changes) =>
         Assert.Equal(changes, Plan(keys, Firewall(FirewallKind.Ufw), haveJoined: haveJoined).Count);
 
+    [Fact]
+    public void A_working_cluster_is_offered_rules_when_a_host_gets_replicated_volumes()
+    {
+        List<HostChange.OpenPorts> Offered(string second) => Plan("wireguard: true", Firewall(FirewallKind.Ufw), second, haveJoined: true);
+        Assert.Empty(Offered("192.0.2.2"));
+        Assert.Single(Offered("{ssh: 192.0.2.2, replicated-volumes: true}"));
+    }
+
     [Theory]
     [InlineData("allow 22/tcp", false)]
     [InlineData("allow 51377/udp", false)]
