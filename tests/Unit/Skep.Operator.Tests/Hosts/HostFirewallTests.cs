@@ -59,7 +59,11 @@ public sealed class HostFirewallTests
     [Fact]
     public void A_working_cluster_is_offered_rules_when_a_host_gets_replicated_volumes()
     {
-        List<HostChange.OpenPorts> Offered(string second) => Plan("wireguard: true", Firewall(FirewallKind.Ufw), second, haveJoined: true);
+        static IEnumerable<HostChange.OpenPorts> Offered(string second)
+        {
+            var (spec, seen) = Observe("wireguard: true", Firewall(FirewallKind.Ufw), second, haveJoined: true);
+            return HostFirewallPlan.Changes(spec, seen, spec.Hosts, mesh: null);
+        }
         Assert.Empty(Offered("192.0.2.2"));
         Assert.Single(Offered("{ssh: 192.0.2.2, replicated-volumes: true}"));
     }
@@ -102,6 +106,12 @@ public sealed class HostFirewallTests
 
     private static List<HostChange.OpenPorts> Plan(string keys, HostFirewall firewall, string second = "192.0.2.2", bool haveJoined = false)
     {
+        var (spec, seen) = Observe(keys, firewall, second, haveJoined);
+        return [.. NetworkPlan.Changes(spec, seen, scope: null).OfType<HostChange.OpenPorts>()];
+    }
+
+    private static (ClusterSpec Spec, Observation Seen) Observe(string keys, HostFirewall firewall, string second, bool haveJoined)
+    {
         var spec = ClusterFile.Parse($"{keys}\nhosts: [{{ssh: 192.0.2.1, role: manager}}, {second}]", "cluster.yaml", _ => null);
         var hosts = spec.Hosts.ToDictionary(host => host.Target, host => new HostFacts
         {
@@ -111,6 +121,6 @@ public sealed class HostFirewallTests
         });
         var nodes = spec.Hosts.Where(_ => haveJoined)
             .Select(host => new NodeFacts(host.Target.Host, "", host.Role, "active", true, null, false, host.Labels));
-        return [.. NetworkPlan.Changes(spec, new(hosts, [.. nodes], "abc"), scope: null).OfType<HostChange.OpenPorts>()];
+        return (spec, new(hosts, [.. nodes], "abc"));
     }
 }
